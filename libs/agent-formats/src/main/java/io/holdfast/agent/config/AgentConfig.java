@@ -37,12 +37,11 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param listen the one address to listen at
- * @param dataDir folder of the agent's own: epoch, job outcomes, file caches; made when missing
+ * @param dataDir the agent's own folder: epoch, job outcomes, file caches; created if missing
  * @param identityDir folder with {@code ca.pem}, {@code cert.pem}, {@code key.pem} and {@code
  *     agent-key.pem}
- * @param clusterId what the certificate's cluster must be; empty: whatever the certificate says
- * @param workers threads of a job, 1 to 16; as many as there are processors, at least 2 and at most
- *     4, when it is missing
+ * @param clusterId the cluster that the certificate must belong to; empty to accept any
+ * @param workers threads per job, 1 to 16; see {@link #defaultWorkers}
  * @param servers the nodes that a roaming agent dials. With any, it opens no port, and {@code listen} is only its name
  */
 public record AgentConfig(
@@ -59,7 +58,7 @@ public record AgentConfig(
     private static final Set<String> KEYS =
             Set.of("listen", "dataDir", "identityDir", "clusterId", "workers", "servers");
 
-    /** That of an agent which nodes dial. */
+    /** Creates the configuration of a non-roaming agent. */
     public AgentConfig(
             Endpoint listen,
             Path dataDir,
@@ -69,17 +68,16 @@ public record AgentConfig(
         this(listen, dataDir, identityDir, clusterId, workers, List.of());
     }
 
-    /** A port on {@link #LOOPBACK}. */
     public static InetSocketAddress loopback(int port) {
         return new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port);
     }
 
-    /** Where a roaming agent notes its port on {@link #LOOPBACK}. */
+    /** Returns the file to which a roaming agent writes its loopback port. */
     public Path portFile() {
         return dataDir.resolve("port");
     }
 
-    /** The text of a file with other {@link #servers}; none for an agent that nodes dial. */
+    /** Returns the configuration text with its {@link #servers} replaced. An empty list removes the key. */
     public static String withServers(String text, List<Endpoint> servers) {
         SortedMap<String, Json> fields = new TreeMap<>();
         Json.parse(text).view().entries().forEach((key, value) -> fields.put(key, value.value()));
@@ -96,7 +94,7 @@ public record AgentConfig(
         return new Json.Obj(fields).pretty() + "\n";
     }
 
-    /** All that is wrong with a configuration, one line each. */
+    /** Reports all problems of a configuration, one per line. There is always at least one. */
     public static final class Invalid extends Exception {
         private static final long serialVersionUID = 1;
         private final List<String> problems;
@@ -106,13 +104,12 @@ public record AgentConfig(
             this.problems = List.copyOf(problems);
         }
 
-        /** At least one. */
         public List<String> problems() {
             return problems;
         }
     }
 
-    /** The file of a new agent, whose folders lie beside it. */
+    /** Returns the configuration text of a new agent, with its folders next to the file. */
     public static String first(UUID cluster, Endpoint listen) {
         return Json.object()
                         .put("clusterId", cluster)
@@ -124,15 +121,15 @@ public record AgentConfig(
                 + "\n";
     }
 
-    /** As many threads as this machine can use for one job. */
+    /** Returns the default number of threads per job: the processor count, clamped to 2 to 4. */
     public static int defaultWorkers() {
         return Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 4);
     }
 
     /**
-     * Reads a file; relative folders are meant from its folder.
+     * Reads a configuration file. Relative paths are resolved against its folder.
      *
-     * @throws Invalid with everything that is wrong
+     * @throws Invalid listing all problems
      */
     public static AgentConfig load(Path file) throws Invalid {
         try {
@@ -154,17 +151,17 @@ public record AgentConfig(
     }
 
     /**
-     * Reads a text.
+     * Parses a configuration.
      *
-     * @param folder what relative folders are meant from
-     * @param name of the text, in messages
-     * @throws Invalid with everything that is wrong
+     * @param baseDir the base of relative paths
+     * @param name the file name to use in messages
+     * @throws Invalid listing all problems
      */
     public static AgentConfig parse(String text, Path folder, String name) throws Invalid {
         return new Reader(text, name).read(folder);
     }
 
-    /** Reads one text; every problem says where it stands: {@code agent.json:LINE:COLUMN: ...}. */
+    /** Parses one configuration, prefixing each problem with its position: {@code agent.json:LINE:COLUMN: ...}. */
     private static final class Reader {
         private final String text;
         private final String name;
@@ -242,12 +239,13 @@ public record AgentConfig(
         }
 
         private void refused(String key, FormatException e) {
-            // A JsonView knows no more than the key; what stands in a string says more.
+            // An error from a JsonView names only the key; one from parsing the value has more
+            // detail.
             boolean inside = !e.text().equals(key);
             problem(at(key), key + ": " + (inside ? e.getMessage() : "expected " + e.expected()));
         }
 
-        /** Where a key stands; of one that is missing, where the object begins that lacks it. */
+        /** Returns the offset of a key or, if it is missing, of the enclosing object. */
         private int at(String key) {
             return keysAt.getOrDefault(key, text.indexOf('{'));
         }

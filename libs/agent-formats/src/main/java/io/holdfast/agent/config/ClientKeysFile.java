@@ -21,7 +21,7 @@ public final class ClientKeysFile {
 
     private ClientKeysFile() {}
 
-    /** Reads the keys. @throws IOException in one line when they are missing or damaged */
+    /** @throws IOException with a one-line message if the file is missing or damaged */
     public static ClientKeys load(Path identityDir) throws IOException {
         Path file = identityDir.resolve(FILE);
         byte[] bytes;
@@ -48,7 +48,7 @@ public final class ClientKeysFile {
         }
     }
 
-    /** Writes the keys, durably, for their owner alone. */
+    /** Durably writes the keys to a file that only its owner can read. */
     public static void save(ClientKeys keys, Path identityDir) throws IOException {
         byte[] bytes = keys.encoded();
         try {

@@ -31,15 +31,15 @@ public final class DomainMoveOrderCrypto {
 
     private DomainMoveOrderCrypto() {}
 
-    /** A new own secret for the client: its key epoch, and the salt for {@link ClientKeys#movedTo}. */
+    /** A new client secret: its key epoch, and the salt for {@link ClientKeys#movedTo}. */
     @SuppressWarnings("ArrayRecordComponent")
     public record NewSecret(int epoch, byte[] salt) {}
 
     /**
-     * Makes a move.
+     * Creates a signed move order.
      *
-     * @param previous the client's last move. Its salts are kept, for an agent that has missed it
-     * @param agents the keys in the certificates of the client's agents
+     * @param previous the client's last move, whose salts are carried over for an agent that missed it
+     * @param agentKeys the certificate keys of the client's agents
      */
     public static DomainMove make(
             UUID client,
@@ -94,7 +94,11 @@ public final class DomainMoveOrderCrypto {
                 .build();
     }
 
-    /** What a move says, without a check of its signature. @throws FormatException when it is malformed */
+    /**
+     * Parses a move's terms without verifying its signature.
+     *
+     * @throws FormatException if they are malformed
+     */
     public static DomainMoveTerms terms(DomainMove move) {
         try {
             return DomainMoveTerms.parseFrom(move.getTerms());

@@ -21,21 +21,21 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * What a person has asked to download. An agent gives plain bytes to a node only for two signatures, neither of which a node's key can
- * make: an administrator's consent to downloads from this client, and the person's request.
+ * A verified request to download a file or folder. An agent sends plaintext to a node only with two signatures that no node can
+ * forge: an administrator's consent to downloads from this client, and the user's request.
  *
- * @param path below the backup's root
+ * @param path relative to the backup's root
  */
 public record DownloadPermit(UUID piece, String path) {
-    /** The free field of a client that holds the consent. */
+    /** The optional field of a client resource that holds the consent. */
     public static final String CONSENT = "downloads";
 
     private static final String PURPOSE = "holdfast downloads 1";
 
-    /** Twice the difference that clocks may have. */
+    /** Twice the permitted clock skew. */
     private static final Duration LIFE = Duration.ofMinutes(10);
 
-    /** The value of {@link #CONSENT}. */
+    /** Signs a consent to downloads from a client, encoded for {@link #CONSENT_KEY}. */
     public static String consent(UUID client, TlsMaterial administrator) {
         SignedBytes signed =
                 SignedBytes.sign(

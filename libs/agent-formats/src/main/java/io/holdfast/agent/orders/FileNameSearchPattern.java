@@ -17,20 +17,20 @@ import java.util.function.Function;
  * <p>Uses no regular expressions, so matching takes O(pattern length * name length). Immutable.
  */
 public final class FileNameSearchPattern {
-    /** Paths in one answer. */
+    /** The maximum number of paths in a search result. */
     public static final int MAX_PATHS = 500;
 
-    /** Versions of one path in an answer. */
+    /** The maximum number of versions per path in a search result. */
     public static final int MAX_VERSIONS = 50;
 
-    /** The longest pattern. */
+    /** The maximum length of a pattern. */
     public static final int MAX_CHARS = 300;
 
     private final String text;
     private final boolean wild;
     private final boolean ofPath;
 
-    /** @throws FormatException when it is empty or too long */
+    /** @throws FormatException if the pattern is empty or too long */
     public FileNameSearchPattern(String typed) {
         if (typed.isEmpty() || typed.length() > MAX_CHARS) {
             throw new FormatException(
@@ -41,17 +41,17 @@ public final class FileNameSearchPattern {
         this.text = (wild && ofPath && !typed.startsWith("/") ? "*" : "") + fold(typed);
     }
 
-    /** How well a path fits; better ones come first. */
+    /** How well a path matches, best first. */
     public enum Fit {
-        /** It is called just that. */
+        /** The name equals the pattern. */
         EXACTLY,
-        /** It contains the text, or fits the wildcards. */
+        /** The name contains the text or matches the wildcards. */
         LOOSELY,
-        /** It is not meant. */
+        /** No match. */
         NOT
     }
 
-    /** Judges an absolute path. */
+    /** Matches an absolute path against this pattern. */
     public Fit fit(byte[] path) {
         int length = path.length;
         int from = length;
@@ -72,11 +72,11 @@ public final class FileNameSearchPattern {
     }
 
     private static String fold(String text) {
-        // A sigma has a lower case of its own at the end of a word, and a pattern may end anywhere.
+        // Greek sigma has a separate word-final form, but a pattern may end mid-word.
         return Letters.lower(Letters.normal(text, Normalizer.Form.NFC)).replace('ς', 'σ');
     }
 
-    /** After a mismatch only the last star takes one more sign: what an earlier one could take, that one can too. */
+    /** Backtracks only to the last {@code *}, which can absorb anything that an earlier one could. */
     private boolean fitsWildcards(String name) {
         int next = 0;
         int afterStar = -1;
@@ -103,9 +103,9 @@ public final class FileNameSearchPattern {
     }
 
     /**
-     * Says how well absolute paths fit; the root's is empty.
+     * Returns a matcher for absolute paths, in which the root is the empty path.
      *
-     * @param exact whether the text is one path, as {@link PathEscaper} spells it, and no {@link FileNameSearchPattern}
+     * @param exact whether the text is one literal path in {@link PathEscaper} form, rather than a pattern
      */
     public static Function<byte[], Fit> judge(String text, boolean exact) {
         if (!exact) {

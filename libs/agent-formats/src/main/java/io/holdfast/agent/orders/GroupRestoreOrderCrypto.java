@@ -51,13 +51,12 @@ import javax.crypto.spec.SecretKeySpec;
  * cannot make the pad of another one, and the list of devices need not travel to each of them.
  */
 public final class GroupRestoreOrderCrypto {
-    /** How long an order is good: it must outlive the wait for a second person, and a failover. */
+    /** An order's validity period. It must outlast a two-person approval and a failover. */
     public static final Duration LIFE = Duration.ofDays(7);
 
-    /** Bytes of a pad. */
     public static final int PAD_BYTES = 16;
 
-    /** A client has a key at each site. */
+    /** One pad per site, since a client has a key at each. */
     public static final int MOST_PADS = 2;
 
     private static final String PURPOSE = "holdfast group restore 1";
@@ -65,12 +64,12 @@ public final class GroupRestoreOrderCrypto {
 
     private GroupRestoreOrderCrypto() {}
 
-    /** A private P-256 key, wherever it is kept. */
+    /** ECDH with a private P-256 key, wherever that key is stored. */
     public interface Agreement {
-        /** The x coordinate of ECDH with another key. */
+        /** Returns the x coordinate of the ECDH result. */
         byte[] with(PublicKey other) throws GeneralSecurityException;
 
-        /** Of a key in memory. */
+        /** Returns the agreement for an in-memory key. */
         static Agreement of(PrivateKey own) {
             return other -> {
                 KeyAgreement ecdh = KeyAgreement.getInstance("ECDH");
@@ -81,19 +80,18 @@ public final class GroupRestoreOrderCrypto {
         }
     }
 
-    /** Makes one order and the pads of its devices. Thread-safe; forget it when they are made. */
+    /** Creates one order and its devices' pads. Thread-safe. Holds secret keys, so discard it afterwards. */
     public static final class Maker {
         private final UUID job;
         private final PublicKey ephemeral;
         private final Agreement agreement;
         private final byte[] key = new byte[PAD_BYTES];
 
-        /** With new keys. */
         public Maker(UUID job, SecureRandom random) {
             this(job, random, Agreement::of);
         }
 
-        /** The same, with another way to use the ephemeral key: a simulation saves the time of ECDH. */
+        /** Uses a custom key agreement, so that simulations can skip the cost of ECDH. */
         public Maker(UUID job, SecureRandom random, Function<PrivateKey, Agreement> using) {
             KeyPair pair = EcKeys.generate(random);
             this.job = job;
@@ -103,9 +101,9 @@ public final class GroupRestoreOrderCrypto {
         }
 
         /**
-         * Signs the order. Call it once: the job's key seals one root for each place.
+         * Signs the order. Call only once, since a second call would reuse GCM nonces.
          *
-         * @param roots of the reference pieces, as the rules count them
+         * @param roots the roots of the reference pieces, in the order that the rules index them
          */
         public GroupOrder sign(
                 List<Reference> roots, List<TagRule> rules, Instant now, TlsMaterial operator) {
@@ -139,7 +137,11 @@ public final class GroupRestoreOrderCrypto {
                     .build();
         }
 
-        /** The job's key, masked for one key of a client. @throws FormatException when that is no P-256 key */
+        /**
+         * Returns the job key, masked for one device key of a client.
+         *
+         * @throws FormatException if the device key is not P-256
+         */
         public ByteString pad(UUID client, PublicKey device) {
             try {
                 return ByteString.copyFrom(xor(key, mask(agreement.with(device), job, client)));
@@ -150,24 +152,23 @@ public final class GroupRestoreOrderCrypto {
         }
     }
 
-    /** What an order says. */
+    /** The contents of an order. */
     public record Terms(
             UUID job,
             Instant end,
             PublicKey ephemeral,
             List<GroupReference> references,
             List<TagRule> rules) {
-        /** Copies the lists. */
         public Terms {
             references = List.copyOf(references);
             rules = List.copyOf(rules);
         }
 
         /**
-         * What opens the piece that the rules give to a device's tag, and no other piece.
+         * Decrypts the root reference of the one piece that the rules assign to a device's tag.
          *
-         * @param own the key in the device's certificate
-         * @throws WrongKey when no rule fits, or no pad is for this device
+         * @param deviceKey the key in the device's certificate
+         * @throws WrongKey if no rule matches, or no pad is for this device
          */
         public Reference root(String tag, UUID client, Agreement own, List<ByteString> pads)
                 throws WrongKey {
@@ -193,7 +194,7 @@ public final class GroupRestoreOrderCrypto {
                         return Reference.of(
                                 root, cipher.doFinal(references.get(place).getKey().toByteArray()));
                     } catch (AEADBadTagException e) {
-                        // It is for the client's key at the other site.
+                        // This pad is for the client's key at the other site.
                     }
                 }
             } catch (GeneralSecurityException e) {
@@ -206,7 +207,7 @@ public final class GroupRestoreOrderCrypto {
     /**
      * Parses an order without verifying its signature.
      *
-     * @throws FormatException when it is none
+     * @throws FormatException if it is malformed
      */
     public static Terms read(GroupOrder order) {
         try {
@@ -241,8 +242,7 @@ public final class GroupRestoreOrderCrypto {
     /**
      * Parses an order and verifies that an operator of this cluster signed it.
      *
-     * @param judge knows whom its cluster trusts now
-     * @throws WrongKey when nobody has signed it who may restore
+     * @throws WrongKey if the signer is not trusted, or not allowed to restore
      */
     public static Terms verify(GroupOrder order, TlsMaterial judge) throws WrongKey {
         try {

@@ -36,14 +36,13 @@ import java.util.UUID;
  * a permit or add a reader. Stateless.
  */
 public final class OwnerPermitCrypto {
-    /** How the id of a signer begins. */
     public static final String SIGNER = "permit.";
 
     private static final String PURPOSE = "holdfast permit 1";
 
     private OwnerPermitCrypto() {}
 
-    /** Makes one for these clients, with the keys of their agents. */
+    /** Signs a permit for these clients and their agents' keys. */
     public static Permit make(Map<UUID, List<PublicKey>> clients, TlsMaterial signer) {
         PermitClients.Builder all = PermitClients.newBuilder();
         new TreeMap<>(clients)
@@ -58,7 +57,7 @@ public final class OwnerPermitCrypto {
                 .build();
     }
 
-    /** The permit of an owner's resource; an empty one where it has none, or that cannot be read. */
+    /** Returns the permit stored in an owner's resource; an empty permit if it is missing or malformed. */
     public static Permit of(Resource owner) {
         try {
             return Permit.parseFrom(
@@ -69,7 +68,7 @@ public final class OwnerPermitCrypto {
         }
     }
 
-    /** Whether a permit names a client, or a key, beyond these. */
+    /** Whether the permit names a client or key that is not in {@code allowed}. */
     public static boolean isWider(Permit permit, Map<UUID, List<PublicKey>> than) {
         return clients(permit).entrySet().stream()
                 .anyMatch(named -> {
@@ -78,12 +77,11 @@ public final class OwnerPermitCrypto {
                 });
     }
 
-    /** Keys as a permit has them. */
     public static List<ByteString> encoded(List<PublicKey> keys) {
         return keys.stream().map(key -> ByteString.copyFrom(key.getEncoded())).toList();
     }
 
-    /** The clients that it names, with the encoded keys of their agents; none when it cannot be read. Nothing is verified. */
+    /** Returns the permit's clients and their encoded agent keys, unverified; empty if it is malformed. */
     public static Map<UUID, List<ByteString>> clients(Permit permit) {
         try {
             Map<UUID, List<ByteString>> all = new HashMap<>();
@@ -98,9 +96,9 @@ public final class OwnerPermitCrypto {
     }
 
     /**
-     * What an agent answers to an order to lend.
+     * Verifies the permit, and grants one of this client's pieces to another client that it lists.
      *
-     * @throws RuntimeException that tells the caller why it gets no grant
+     * @throws RuntimeException that tells the caller why the grant is refused
      */
     public static Grant lend(LendOrder order, ClientKeys keys, TlsMaterial own) throws IOException {
         try {

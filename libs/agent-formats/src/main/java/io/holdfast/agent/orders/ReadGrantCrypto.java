@@ -30,10 +30,10 @@ public final class ReadGrantCrypto {
     private ReadGrantCrypto() {}
 
     /**
-     * Makes a grant.
+     * Creates a signed grant.
      *
-     * @param root of the piece
-     * @param readers keys in the certificates of the agents that may read it: a client has one at each site
+     * @param root the piece's root reference
+     * @param readers the certificate keys of the agents that may read the piece; a client has one per site
      * @param signer the piece's client, or an operator
      */
     public static Grant make(
@@ -59,7 +59,7 @@ public final class ReadGrantCrypto {
                 .build();
     }
 
-    /** What opens the piece of a grant, at the agent that it was made for. */
+    /** Returns a key that verifies the grant and decrypts it with this agent's private key. */
     public static PieceKey key(Grant grant, TlsMaterial own) {
         return piece -> {
             try {
@@ -82,7 +82,7 @@ public final class ReadGrantCrypto {
         };
     }
 
-    /** The same, where only an operator may grant: a compromised client could else give anybody settings of its making. */
+    /** Like {@link #pieceKey}, but accepts only an operator's grant, so a compromised client cannot hand out forged settings. */
     public static PieceKey operatorsKey(Grant grant, TlsMaterial own) {
         return piece -> {
             try {
@@ -106,7 +106,7 @@ public final class ReadGrantCrypto {
                         KeySlot.Content.ROOT_KEY,
                         piece.id().bytes());
             } catch (WrongKey e) {
-                // It is for the client's agent at the other site.
+                // This slot is for the client's agent at the other site.
             }
         }
         throw wrong(piece, "it is not for " + own.identity());

@@ -40,25 +40,24 @@ import java.util.UUID;
  * compressed, so a device needs only the primitives of its TLS library. Stateless.
  */
 public final class SettingsPieceCodec {
-    /** The first parameter of both identifiers. */
+    /** The method name in {@code READ:SETTINGS} and {@code WRITE:SETTINGS} identifiers. */
     public static final String METHOD = "SETTINGS";
 
-    /** The location that is read. */
+    /** The location of a {@code READ:SETTINGS} identifier. */
     public static final String TAG = "TAG";
 
-    /** The location that is written. */
+    /** The location of a {@code WRITE:SETTINGS} identifier. */
     public static final String TAG_AND_SETTINGS = "TAG+SETTINGS";
 
     /** The largest document: with the usual chunking, a file of this size is one chunk. */
     public static final int MAX_BYTES = 256 << 10;
 
-    /** How many settings a document may have. */
     public static final int MOST_SETTINGS = 4096;
 
-    /** What a frame has beside a document; and all that a root has. */
+    /** The maximum overhead of the data frame, and the maximum size of the root frame. */
     private static final int SLACK_BYTES = 1024;
 
-    /** What a header has beside the fields that were ordered: keys, counts and the tag. */
+    /** The maximum size of a header beyond the ordered fields: keys, counts and the tag. */
     private static final int ADDED_BYTES = 4096;
 
     private static final int SALT_BYTES = 16;
@@ -69,10 +68,10 @@ public final class SettingsPieceCodec {
     private SettingsPieceCodec() {}
 
     /**
-     * Seals a tag and its settings.
+     * Encrypts a tag and its settings as a piece.
      *
-     * @param ordered what the piece must say of itself
-     * @throws IOException when the settings are too many or too large
+     * @param ordered the catalog fields that the node ordered
+     * @throws IOException if the settings are too many or too large
      */
     public static SettingsPiece seal(
             String tag, List<Setting> settings, CatalogRecord ordered, UUID job, ClientKeys keys)
@@ -112,7 +111,6 @@ public final class SettingsPieceCodec {
         }
     }
 
-    /** Refuses settings that no document holds. */
     public static void requireSmall(int settings, long bytes) throws IOException {
         if (settings > MOST_SETTINGS || bytes > MAX_BYTES) {
             throw new IOException(
@@ -132,12 +130,11 @@ public final class SettingsPieceCodec {
     }
 
     /**
-     * Holds a device to its order, as a storage holds an agent to its ticket. Needs no key. A piece that passes
-     * names no frame but its own, so it leads to nobody else's data.
+     * Checks, without any key, that a device's piece matches its order, and returns the header. A valid piece references only
+     * its own frames, so it cannot expose another client's data.
      *
-     * @param tag that the device has answered
-     * @return its header
-     * @throws StoreException.Corrupt when the piece is not the one that was ordered
+     * @param tag the tag that the device reported
+     * @throws StoreException.Corrupt if the piece does not match
      */
     public static PieceHeader requireOrdered(
             SettingsPiece piece, String tag, CatalogRecord ordered, UUID job, UUID domain)
@@ -157,7 +154,7 @@ public final class SettingsPieceCodec {
         return header;
     }
 
-    /** The header of a piece whose frames are small, and name each other and nothing else. */
+    /** Checks that the three frames are small and reference only each other, and returns the header. */
     private static PieceHeader requireWhole(SettingsPiece piece) throws StoreException.Corrupt {
         if (piece.getRoot().size() > SLACK_BYTES
                 || piece.getData().size() > MAX_BYTES + SLACK_BYTES) {
@@ -180,9 +177,9 @@ public final class SettingsPieceCodec {
     }
 
     /**
-     * Opens a piece.
+     * Decrypts a piece.
      *
-     * @throws IOException when the key does not open it, or it holds no settings of its own tag
+     * @throws IOException if the key is wrong, or the piece holds no settings that match its header's tag
      */
     public static SettingsDocument open(SettingsPiece piece, PieceKey key) throws IOException {
         PieceHeader header = requireWhole(piece);
@@ -196,8 +193,7 @@ public final class SettingsPieceCodec {
             SettingsDocument document =
                     document(
                             decoder.data(file.content().getFirst(), piece.getData().toByteArray()));
-            // The header's tag chooses who gets it, and the document's is what an operator has
-            // seen.
+            // The header's tag selects the recipients, but the operator reviewed the document's.
             if (!document.getTag().equals(header.record().optional().get(TagRule.FIELD))) {
                 throw new StoreException.Corrupt("Its settings have another tag than its header");
             }
@@ -209,7 +205,7 @@ public final class SettingsPieceCodec {
         }
     }
 
-    /** Reads a document. @throws IOException when it is none, or too large */
+    /** @throws IOException if the document is malformed or too large */
     public static SettingsDocument document(byte[] plain) throws IOException {
         requireSmall(0, plain.length);
         SettingsDocument document =

@@ -9,27 +9,31 @@ public sealed interface AdminStatement permits VendorTrustStatement, MethodRollo
     /** The maximum size of a statement's JSON. */
     int MAX_BYTES = 16 << 10;
 
-    /** Of the vendor, or the method. */
+    /** Returns the name of the vendor or method. */
     String name();
 
-    /** When it was said, in epoch milliseconds. */
+    /** Returns when the statement was issued, in epoch milliseconds. */
     long millis();
 
     /** {@code VENDOR} or {@code METHOD}. */
     Resource.Type type();
 
-    /** What is signed. */
+    /** Returns the JSON form, which is what gets signed. */
     Json json();
 
-    /** All that it says, for display. */
+    /** Returns the statement's content, for display. */
     String summary();
 
-    /** What it is about, as in {@code vendor acme}. */
+    /** Returns the type and name, such as {@code vendor acme}. */
     default String subject() {
         return type().word() + " " + name();
     }
 
-    /** Reads {@link #json}. @throws FormatException naming the key */
+    /**
+     * Parses the output of {@link #json}.
+     *
+     * @throws FormatException naming the invalid key
+     */
     static AdminStatement parse(String text) {
         JsonView json = Json.parse(text, MAX_BYTES).view();
         return json.has("method") ? MethodRollout.of(json) : VendorTrustStatement.of(json);

@@ -20,12 +20,12 @@ import java.util.stream.Stream;
  * the same rules:
  *
  * <table>
- * <caption>What becomes of a client</caption>
+ * <caption>Action for each client</caption>
  * <tr><th>it has</th><th>then</th></tr>
- * <tr><td>nothing, or a lower version than is meant for it</td><td>that version is pushed</td></tr>
+ * <tr><td>nothing, or a lower version than assigned</td><td>that version is pushed</td></tr>
  * <tr><td>that version</td><td>nothing</td></tr>
  * <tr><td>a higher one</td><td>nothing, unless that is withdrawn: then the lower one is pushed</td></tr>
- * <tr><td>a withdrawn one, and none is meant for it; or a withdrawn agent</td><td>the agent removes it</td></tr>
+ * <tr><td>a withdrawn one, and none is assigned; or a withdrawn agent</td><td>the agent removes it</td></tr>
  * </table>
  *
  * @param packages none when the method is removed
@@ -41,25 +41,24 @@ public record MethodRollout(
         Optional<Stage> next,
         List<Release> withdrawn)
         implements AdminStatement {
-    /** The most packages of one method. */
     public static final int MOST_PACKAGES = 20;
 
     private static final int MOST_WITHDRAWN = 100;
     private static final int RANK_BITS = 53;
 
-    /** A package. No two of a version have a platform in common. */
+    /** A package. Packages of the same version never share a platform. */
     public record Item(
             Release version, String vendor, List<String> platforms, String sha256, long bytes) {}
 
     /**
-     * The clients that get a version first.
+     * A staged rollout of a version to some clients.
      *
-     * @param percent for people
-     * @param below those whose {@link #rank} is lower
+     * @param percent their share, for display only
+     * @param rankLimit clients with a lower {@link #rank} get the version
      */
     public record Stage(Release version, int percent, long below) {}
 
-    /** Copies the lists, sorted. */
+    /** Sorts the lists, and keeps only the highest withdrawn versions. */
     public MethodRollout {
         packages = packages.stream().sorted(Comparator.comparing(Item::version)).toList();
         withdrawn =
@@ -70,20 +69,18 @@ public record MethodRollout(
                         .toList();
     }
 
-    /** That of a method of which nothing was said. */
+    /** Returns the rollout of a method without any statement. */
     public static MethodRollout none(String name) {
         return new MethodRollout(name, 0, List.of(), Optional.empty(), Optional.empty(), List.of());
     }
 
-    // ---------------------------------------------------------------- who gets what
-
-    /** A client's place in the queue of a method: the same clients are first for each of its versions. */
+    /** Returns a client's position in staged rollouts, which is the same for every version of the method. */
     private long rank(String client) {
         byte[] digest = PackageFile.sha256().digest((name + " " + client).getBytes(UTF_8));
         return ByteBuffer.wrap(digest).getLong() >>> (Long.SIZE - RANK_BITS);
     }
 
-    /** The version that is meant for the client of an id. */
+    /** Returns the version assigned to the client with this id. */
     public Optional<Release> versionFor(String client) {
         return next.filter(stage -> rank(client) < stage.below())
                 .map(Stage::version)
@@ -98,15 +95,15 @@ public record MethodRollout(
                 .findFirst();
     }
 
-    /** Whether a version would take a client back that has another, though nobody has withdrawn that. */
+    /** Whether {@code to} is older than {@code from}, and {@code from} has not been withdrawn. */
     public boolean isDowngrade(Release from, Release to) {
         return from.compareTo(to) > 0 && !withdrawn.contains(from);
     }
 
     /**
-     * The version that a client must be sent.
+     * Returns the version to push to a client, if any.
      *
-     * @param sha256 of the package that it has; empty for what is built in
+     * @param sha256 the digest of its installed package; empty for a built-in method
      */
     public Optional<Release> due(String client, Optional<Release> has, String sha256) {
         boolean listed =
@@ -119,7 +116,7 @@ public record MethodRollout(
                                         : !isDowngrade(has.get(), wanted)));
     }
 
-    /** Whether a client must remove a version that it has. A withdrawn agent goes at once: another one is always there. */
+    /** Whether a client must uninstall a version. A withdrawn agent is removed at once, since there is always a fallback. */
     public boolean removes(String client, Release has) {
         return packages.isEmpty()
                 || (withdrawn.contains(has)
@@ -131,15 +128,13 @@ public record MethodRollout(
         return packages.stream().map(Item::version).distinct().toList();
     }
 
-    // ---------------------------------------------------------------- what operators do
-
-    /** The same, said at a time; later than this one, whatever the clock says. */
+    /** Returns a copy dated {@code now}, but always later than this statement, even if the clock is behind. */
     public MethodRollout at(Instant now) {
         return new MethodRollout(
                 name, Math.max(millis + 1, now.toEpochMilli()), packages, current, next, withdrawn);
     }
 
-    /** With one more package, which nobody gets yet. */
+    /** Returns a copy with one more package, not yet assigned to any client. */
     public MethodRollout with(Item item) {
         return new MethodRollout(
                 name,
@@ -151,9 +146,9 @@ public record MethodRollout(
     }
 
     /**
-     * With a version for a part of the clients, rounded up; with 100 for all, also those to come.
+     * Returns a copy that assigns a version to a percentage of the clients, rounded up. 100 also covers future clients.
      *
-     * @param clients the ids of those that use the method
+     * @param clients the ids of the clients that use the method
      */
     public MethodRollout staged(Release version, int percent, Collection<String> clients) {
         List<Release> rest = withdrawn.stream().filter(v -> !v.equals(version)).toList();
@@ -172,7 +167,7 @@ public record MethodRollout(
         return new MethodRollout(name, millis, packages, current, Optional.of(stage), rest);
     }
 
-    /** The version before the newest one that is handed out; empty when there is none. */
+    /** Returns the version before the newest rolled-out one, if any. */
     public Optional<Release> previous() {
         return next.isPresent() || current.isEmpty()
                 ? current
@@ -181,7 +176,7 @@ public record MethodRollout(
                         .max(Comparator.naturalOrder());
     }
 
-    /** With a version for all, and every higher one withdrawn; without one, all are. */
+    /** Returns a copy that assigns a version to all clients and withdraws every higher one. Empty withdraws all versions. */
     public MethodRollout rolledBack(Optional<Release> to) {
         Stream<Release> higher =
                 versions().stream().filter(v -> to.isEmpty() || v.compareTo(to.get()) > 0);
@@ -196,7 +191,7 @@ public record MethodRollout(
                         .toList());
     }
 
-    /** Without the packages of some versions, which are withdrawn. */
+    /** Returns a copy with these versions withdrawn and their packages removed. */
     public MethodRollout without(List<Release> gone) {
         return new MethodRollout(
                 name,
@@ -206,8 +201,6 @@ public record MethodRollout(
                 next.filter(stage -> !gone.contains(stage.version())),
                 Stream.concat(withdrawn.stream(), gone.stream()).toList());
     }
-
-    // ---------------------------------------------------------------- as text
 
     @Override
     public Resource.Type type() {

@@ -43,7 +43,6 @@ import org.jspecify.annotations.Nullable;
  * and the vendor's signature of that list. Nothing is unpacked that the list does not name. Not thread-safe.
  */
 public final class PackageFile implements AutoCloseable {
-    /** The most bytes of a package. */
     public static final long MAX_BYTES = 256L << 20;
 
     private static final long MAX_UNPACKED = 1L << 30;
@@ -81,7 +80,7 @@ public final class PackageFile implements AutoCloseable {
         requireCode(manifest, digests.keySet());
     }
 
-    /** What is wrong with a package. */
+    /** Thrown for a malformed or tampered package. */
     public static final class InvalidPackage extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -94,7 +93,11 @@ public final class PackageFile implements AutoCloseable {
         return new InvalidPackage(why);
     }
 
-    /** Opens one, and reads its manifest. Who has signed it is not looked at. @throws Bad when it is none */
+    /**
+     * Opens a package and reads its manifest, without checking the signature.
+     *
+     * @throws InvalidPackage if the file is not a package
+     */
     public static PackageFile open(Path file) throws IOException {
         if (Files.size(file) > MAX_BYTES) {
             throw bad("it has more than " + (MAX_BYTES >> 20) + " MiB");
@@ -115,7 +118,7 @@ public final class PackageFile implements AutoCloseable {
         }
     }
 
-    /** Whether a file of a package may be called so: it stays below its folder, in any locale. */
+    /** Whether a path is allowed in a package: plain ASCII that cannot escape the package's folder. */
     static boolean isPath(String path) {
         return path.matches("[\\w.+@=/-]{1,255}")
                 && Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains);
@@ -134,24 +137,27 @@ public final class PackageFile implements AutoCloseable {
         }
     }
 
-    /** The package's manifest. */
     public PackageManifest manifest() {
         return manifest;
     }
 
-    /** Whether one of these keys has signed it. */
+    /** Whether the package is signed by one of these keys. */
     public boolean isSignedBy(List<PublicKey> keys) {
         return keys.stream().anyMatch(key -> VendorKeys.signs(key, list, signature));
     }
 
-    /** The same of one that {@link #unpack} has put into a folder. */
+    /** Whether the package unpacked in {@code folder} is signed by one of these keys. */
     public static boolean isSignedBy(Path folder, List<PublicKey> keys) throws IOException {
         byte[] list = Files.readAllBytes(folder.resolve(SUMS));
         byte[] signature = Files.readAllBytes(folder.resolve(SIGNATURE));
         return keys.stream().anyMatch(key -> VendorKeys.signs(key, list, signature));
     }
 
-    /** Reads all files. @throws Bad when one is not what was signed */
+    /**
+     * Checks every file against the digest list.
+     *
+     * @throws InvalidPackage on a mismatch
+     */
     public void verify() throws IOException {
         long left = MAX_UNPACKED;
         for (String path : digests.keySet()) {
@@ -159,7 +165,11 @@ public final class PackageFile implements AutoCloseable {
         }
     }
 
-    /** Writes its files into a new folder, durably; each may be run. @throws Bad as {@link #verify} does */
+    /**
+     * Durably extracts the files into a new folder, and makes them executable.
+     *
+     * @throws InvalidPackage if a file does not match its digest
+     */
     public void unpack(Path folder) throws IOException {
         long left = MAX_UNPACKED;
         for (String path : digests.keySet()) {
@@ -168,7 +178,7 @@ public final class PackageFile implements AutoCloseable {
             try (FileOutputStream out = new FileOutputStream(file.toFile())) {
                 left -= copy(path, out, left);
                 Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r-x------"));
-                // A runtime's cache of classes fits only jars of the same time.
+                // A JVM's class cache is valid only if the jars keep their modification time.
                 Files.setLastModifiedTime(file, entry(path).getLastModifiedTime());
                 out.getFD().sync();
             }
@@ -227,10 +237,10 @@ public final class PackageFile implements AutoCloseable {
     }
 
     /**
-     * Makes a package of all files in a folder. A symlink counts as what it leads to.
+     * Writes a signed package of all files in a folder, following symlinks.
      *
-     * @param out is left open
-     * @throws InvalidPackage when the folder cannot be one, as when it holds a private key
+     * @param out is not closed
+     * @throws InvalidPackage if the folder cannot be packaged, for example because it contains the private key
      */
     public static void pack(Path folder, PrivateKey key, OutputStream out) throws IOException {
         SortedMap<String, Path> files = new TreeMap<>();

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * and durable. Thread-safe.
  */
 public final class PackageFileStore {
-    /** The bytes of one part: with base64 it fits a request of the REST API. */
+    /** The size of one part, chosen so that its base64 form fits in a REST request. */
     public static final int PART_BYTES = 512 << 10;
 
     static final String DIGEST = "[0-9a-f]{64}";
@@ -29,12 +29,16 @@ public final class PackageFileStore {
 
     private final Path folder;
 
-    /** @param folder is made with the first part */
+    /** @param folder created when the first part arrives */
     public PackageFileStore(Path folder) {
         this.folder = folder;
     }
 
-    /** Where a package is, or will be. @throws FormatException when that is no digest */
+    /**
+     * Returns a package's path, whether or not it exists.
+     *
+     * @throws FormatException if the digest is malformed
+     */
     public Path file(String sha256) {
         if (!sha256.matches(DIGEST)) {
             throw new FormatException("digest", LogSanitizer.of(sha256, 70), 0, "64 hex digits");
@@ -42,17 +46,16 @@ public final class PackageFileStore {
         return folder.resolve(sha256);
     }
 
-    /** Whether a package is here. */
     public boolean has(String sha256) {
         return Files.isRegularFile(file(sha256));
     }
 
     /**
-     * Takes a part, if it is the next one. A sender goes on from what this answers, so a part may be sent twice.
+     * Appends a part if it is the next one, and otherwise ignores it, so retries are safe.
      *
-     * @param total bytes of the whole package
-     * @return how many bytes are here; {@code total} when it is whole
-     * @throws StoreException.Corrupt when all has come and has another digest: the sender must begin anew
+     * @param total the size of the whole package in bytes
+     * @return the number of bytes stored, from which the sender continues; {@code total} when complete
+     * @throws StoreException.Corrupt if the complete package has the wrong digest; the sender must start over
      */
     public synchronized long receive(String sha256, long total, long offset, byte[] part)
             throws IOException {
@@ -93,7 +96,6 @@ public final class PackageFileStore {
         return total;
     }
 
-    /** The part of a package that begins at an offset. */
     public static byte[] part(Path file, long offset) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
             long from = Math.clamp(offset, 0, in.length());
@@ -104,7 +106,7 @@ public final class PackageFileStore {
         }
     }
 
-    /** Reads a package through, and removes it when it is damaged. @return whether it is here and whole */
+    /** Checks a package's digest, and deletes it on a mismatch. Returns whether an intact package is stored. */
     public boolean proves(String sha256) throws IOException {
         if (has(sha256) && !JoinToken.digest(file(sha256)).equals(sha256)) {
             Files.deleteIfExists(file(sha256));
@@ -112,7 +114,7 @@ public final class PackageFileStore {
         return has(sha256);
     }
 
-    /** Removes what is not wanted, and was neither wanted nor written since a time. */
+    /** Deletes the packages that have been neither wanted nor written within the grace period. */
     public synchronized void retain(Set<String> wanted, Instant now, Duration grace)
             throws IOException {
         if (!Files.isDirectory(folder)) {

@@ -16,13 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The manifest of a package, in its file {@link #FILE}. Pure.
+ * The manifest of a package, stored in {@link #FILE_NAME}. Pure.
  *
- * @param name of the method, as sources and identifiers have it; {@value #AGENT} for the agent itself
- * @param vendor whose key signs the package
- * @param platforms as in {@code linux-x64}
- * @param backup the parameters of a backup
- * @param restore those of a restore
+ * @param name the method's name in sources and identifiers; {@value #AGENT} for the agent itself
+ * @param vendor the vendor whose key signs the package
+ * @param platforms such as {@code linux-x64}
+ * @param backup the parameters that a backup accepts
+ * @param restore the parameters that a restore accepts
  */
 public record PackageManifest(
         String name,
@@ -33,16 +33,15 @@ public record PackageManifest(
         Parameters backup,
         Parameters restore,
         Code code) {
-    /** Its name in a package. */
     public static final String FILE = "method.json";
 
     /** The name of the package that is a whole agent. */
     public static final String AGENT = "agent";
 
-    /** The name of the package that is a part of the agent. */
+    /** The name of the only package that runs inside the agent's process. */
     private static final String FILES = "files";
 
-    /** As the first word of a program: the agent's own Java runtime. */
+    /** As the first word of a command, selects the agent's own Java runtime. */
     public static final String JAVA = "java";
 
     static final int MAX_BYTES = 32 << 10;
@@ -50,16 +49,16 @@ public record PackageManifest(
     private static final Set<String> COMMON =
             Set.of("name", "version", "vendor", "description", "platforms");
 
-    /** What runs. */
+    /** The kind of code that a package contains, and how to run it. */
     public sealed interface Code {}
 
     /**
-     * A program that speaks the stream contract, or a {@code Streaming} class; in a sandbox.
+     * Sandboxed code: a program that implements the stream contract, or a {@code Streaming} class.
      *
-     * @param command a file of the package, or {@code java}; then its first arguments
-     * @param className in the jars of the package; empty for a program
-     * @param stream what the stream is called in a data piece
-     * @param tree whether the program lists and reads single files, instead of writing one stream
+     * @param command a file of the package or {@code java}, followed by its first arguments
+     * @param className a class in the package's jars; empty for a program
+     * @param stream the stream's file name in the backup
+     * @param tree whether the program lists and reads individual files instead of writing one stream
      */
     public record Confined(
             List<String> command,
@@ -78,7 +77,7 @@ public record PackageManifest(
      */
     public record PartOfAgent(String className, Release agent) implements Code {}
 
-    /** A whole agent, which takes the place of the one that runs. */
+    /** A complete agent, which replaces the running one. */
     public record WholeAgent(List<String> command) implements Code {}
 
     /**
@@ -98,11 +97,11 @@ public record PackageManifest(
             List<String> write) {}
 
     /**
-     * How much a program may take.
+     * A program's resource limits.
      *
-     * @param memoryBytes for each of its processes
-     * @param files that each may have open
-     * @param time for one job
+     * @param memoryBytes per process
+     * @param files open files per process
+     * @param time per job
      */
     public record Limits(long memoryBytes, int files, Duration time) {}
 
@@ -114,7 +113,11 @@ public record PackageManifest(
                 + Map.of("amd64", "x64", "aarch64", "arm64").getOrDefault(processor, processor);
     }
 
-    /** Reads the file's text. @throws FormatException naming the key */
+    /**
+     * Parses a manifest.
+     *
+     * @throws FormatException naming the invalid key
+     */
     public static PackageManifest parse(String text) {
         JsonView json = Json.parse(text, MAX_BYTES).view();
         String name = name(json.get("name"));
@@ -201,7 +204,7 @@ public record PackageManifest(
         json.requireOnly(Stream.concat(COMMON.stream(), Stream.of(more)).toList());
     }
 
-    /** One that may be left out. */
+    /** Returns a nested object, or an empty one if it is absent. Rejects unknown keys. */
     private static JsonView object(JsonView json, String key, String... keys) {
         JsonView object = json.optional(key).orElse(new JsonView(Json.object().build(), key));
         object.requireOnly(List.of(keys));
@@ -248,19 +251,23 @@ public record PackageManifest(
         return json.string();
     }
 
-    /** The name of a method, a vendor or a platform. @throws FormatException when it is none */
+    /**
+     * Parses the name of a method, vendor or platform.
+     *
+     * @throws FormatException if it is invalid
+     */
     public static String name(JsonView json) {
         return matching(
                 json, NAME.pattern(), "a name: up to 32 lower-case letters, digits and '-'");
     }
 
-    /** A version. @throws FormatException when it is none */
+    /** @throws FormatException if the value is not a version */
     public static Release version(JsonView json) {
         return Release.parse(json.string())
                 .orElseThrow(() -> json.refuse("a version, as in 1.0 or 1.0.2"));
     }
 
-    /** What it may touch, for display. */
+    /** Describes what the package may access, for display. */
     public String reach() {
         return switch (code) {
             case WholeAgent _ -> "everything: it is the agent";
@@ -283,7 +290,7 @@ public record PackageManifest(
         };
     }
 
-    /** As in {@code tar 1.0}. */
+    /** Returns the name and version, such as {@code tar 1.0}. */
     public String title() {
         return name + " " + version;
     }

@@ -29,21 +29,24 @@ import java.util.stream.Collectors;
 /**
  * An {@link AdminStatement} with an operator's signature. Untrusted until {@link #verify} has accepted it.
  *
- * @param wire as it travels, and is kept
+ * @param wire the form in which it is sent and stored
  */
 public record SignedAdminStatement(AdminStatement statement, SignedStatement wire) {
 
-    /** The most statements of one request. */
     public static final int STATEMENTS_AT_ONCE = 32;
 
     private static final String PURPOSE = "holdfast statement 1";
     private static final String SIGNED = "signed";
     private static final int MAX_BYTES = AdminStatement.MAX_BYTES + (9 << 10);
 
-    /** One of a later time would stand against all that is said until then. */
+    /** Rejects future-dated statements, which would override every statement issued until that date. */
     private static final Duration AHEAD = Duration.ofMinutes(10);
 
-    /** Signs a statement. @throws FormatException when nobody could read it */
+    /**
+     * Signs a statement.
+     *
+     * @throws FormatException if it could not be parsed back, for example because it is too large
+     */
     public static SignedAdminStatement sign(AdminStatement statement, TlsMaterial operator) {
         ByteString body = ByteString.copyFromUtf8(statement.json().print());
         SignedBytes signed = SignedBytes.sign(PURPOSE, body, operator);
@@ -55,7 +58,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
                         .build());
     }
 
-    /** Reads one. @throws FormatException when it is none */
+    /**
+     * Parses the wire form.
+     *
+     * @throws FormatException if it is malformed
+     */
     public static SignedAdminStatement of(SignedStatement wire) {
         if (wire.getSerializedSize() > MAX_BYTES) {
             throw new FormatException("statement", "", 0, "at most " + MAX_BYTES + " bytes");
@@ -63,7 +70,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         return new SignedAdminStatement(AdminStatement.parse(wire.getBody().toStringUtf8()), wire);
     }
 
-    /** Reads {@link #print}. @throws FormatException when it is none */
+    /**
+     * Parses the output of {@link #toBase64}.
+     *
+     * @throws FormatException if it is malformed
+     */
     public static SignedAdminStatement parse(String base64) {
         SignedStatement wire;
         try {
@@ -74,7 +85,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         return of(wire);
     }
 
-    /** Reads a resource. @throws FormatException when its other fields do not say what is signed */
+    /**
+     * Extracts the statement from a resource.
+     *
+     * @throws FormatException if the resource's other fields do not match the signed content
+     */
     public static SignedAdminStatement of(Resource resource) {
         SignedAdminStatement signed = parse(resource.optional().getOrDefault(SIGNED, ""));
         if (!signed.toResource().equals(resource)) {
@@ -84,12 +99,11 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         return signed;
     }
 
-    /** In one word. */
     public String print() {
         return Base64.getEncoder().encodeToString(wire.toByteArray());
     }
 
-    /** As the cluster state keeps it. The audit log, and who approves, are shown its info. */
+    /** Returns the resource for the cluster state. Its info fields are shown in the audit log and to approvers. */
     public Resource toResource() {
         return new Resource(
                 UUID.nameUUIDFromBytes(statement.subject().getBytes(UTF_8)),
@@ -105,9 +119,9 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
     }
 
     /**
-     * The administrator who has signed it.
+     * Verifies the statement and returns its signer.
      *
-     * @throws GeneralSecurityException when none of this cluster has, or that certificate has ended or is revoked
+     * @throws GeneralSecurityException unless an administrator of this cluster with a valid, unrevoked certificate signed it
      */
     public PeerIdentity verify(TlsMaterial judge) throws GeneralSecurityException {
         SignedBytes signed = new SignedBytes(wire.getSignature(), wire.getChainList());
@@ -125,7 +139,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
         return signer;
     }
 
-    /** Equal for two who know the same statements; empty for none. */
+    /** Returns an order-independent digest for comparing sets of statements; an empty string for no statements. */
     public static String digest(Collection<SignedAdminStatement> all) {
         return all.isEmpty()
                 ? ""

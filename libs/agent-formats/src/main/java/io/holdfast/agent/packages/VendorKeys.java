@@ -14,7 +14,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** The keys with which vendors sign packages. They are Ed25519, so no key of a cluster's certificates can be one. */
+/** The keys with which vendors sign packages. They are Ed25519, so a cluster's certificate key can never serve as one. */
 public final class VendorKeys {
     private static final String ALGORITHM = "Ed25519";
     private static final Pattern BLOCK =
@@ -22,7 +22,6 @@ public final class VendorKeys {
 
     private VendorKeys() {}
 
-    /** A new pair. */
     public static KeyPair generate() {
         try {
             return KeyPairGenerator.getInstance(ALGORITHM).generateKeyPair();
@@ -31,12 +30,16 @@ public final class VendorKeys {
         }
     }
 
-    /** The text of the file that a vendor publishes. */
+    /** Returns the PEM text that a vendor publishes. */
     public static String pem(PublicKey key) {
         return "-----BEGIN PUBLIC KEY-----\n" + EcKeys.print(key) + "\n-----END PUBLIC KEY-----\n";
     }
 
-    /** The keys in such a file; a vendor who changes keys has two. @throws FormatException when it has none */
+    /**
+     * Parses all public keys in a PEM file; there are two during a key change.
+     *
+     * @throws FormatException if there is none
+     */
     public static List<PublicKey> ofPem(String text) {
         List<PublicKey> keys =
                 BLOCK.matcher(text)
@@ -49,7 +52,11 @@ public final class VendorKeys {
         return keys;
     }
 
-    /** Reads base64 of X.509. @throws FormatException when it is no key of a vendor */
+    /**
+     * Parses a base64 X.509 key.
+     *
+     * @throws FormatException if it is not an Ed25519 public key
+     */
     static PublicKey key(String base64) {
         try {
             return DerValidator.publicKey(ALGORITHM, Base64.getDecoder().decode(base64));
@@ -58,7 +65,7 @@ public final class VendorKeys {
         }
     }
 
-    /** What people compare: the SHA-256 of the key's line in its file. */
+    /** Returns the fingerprint that users compare: the SHA-256 of the key's base64 line. */
     public static String fingerprint(PublicKey key) {
         return JoinToken.digest(EcKeys.print(key));
     }

@@ -15,7 +15,6 @@ import java.util.stream.Collectors;
  */
 public record VendorTrustStatement(String name, long millis, List<PublicKey> keys)
         implements AdminStatement {
-    /** Copies the list. */
     public VendorTrustStatement {
         keys = List.copyOf(keys);
     }
