@@ -46,10 +46,10 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * A certificate authority of a cluster. Its own certificate limits what it may certify ({@link IssuerIdentity}):
  *
  * <pre>
- * root                 issuers of members; its key is sealed under the passphrase and taken away
+ * root                 issuers of members; its key is sealed under the passphrase and kept offline
  *   members            nodes, storages, operators, portal, rehearsals, and the issuers of nodes; sealed, too
- *     agents of a node recorded agents alone, so that their certificates are renewed without anybody
- *     a deputy         one node or operator who is invited, so that he certifies keys of his own making
+ *     agents of a node registered agents only, so that their certificates renew unattended
+ *     a deputy         one invited node or operator, which can then certify keys that it generates
  * </pre>
  *
  * <p>Keys are EC P-256, signatures ECDSA with SHA-256. Certificates begin five minutes early, for clocks
@@ -58,7 +58,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * <p>Needs Bouncy Castle (bcpkix) at run time.
  */
 public final class CertificateAuthority {
-    /** By how much certificates begin early. */
+    /** Certificates are backdated by this much, to tolerate clock skew. */
     public static final Duration EARLY = Duration.ofMinutes(5);
 
     private static final String SEALED = "key.sealed";
@@ -71,7 +71,7 @@ public final class CertificateAuthority {
     private final InstantSource clock;
     private final SecureRandom random;
 
-    /** Of the operators and their deputies that it certifies. */
+    /** The rights written into the certificates of operators and their deputies. */
     private final Rights rights;
 
     private CertificateAuthority(
@@ -133,10 +133,9 @@ public final class CertificateAuthority {
     }
 
     /**
-     * A new issuer of members under this root.
+     * Creates a member CA named {@code id} under this root.
      *
-     * @param id its name
-     * @throws IllegalStateException when this is not a root
+     * @throws IllegalStateException if this is not a root
      */
     public CertificateAuthority createIssuing(String id, Duration validity) {
         if (!chain.isEmpty()) {
@@ -147,16 +146,15 @@ public final class CertificateAuthority {
     }
 
     /**
-     * A new issuer of agents.
+     * Creates the CA with which a node certifies agents.
      *
-     * @param node the one that will have it
-     * @throws IllegalStateException when this is itself one
+     * @throws IllegalStateException if this CA may not create sub-CAs
      */
     public CertificateAuthority createAgentIssuer(String node, Duration validity) {
         return createAgentIssuer(node, clock.instant().minus(EARLY), validity);
     }
 
-    /** The same, for one that begins at a certain time: after its predecessor was revoked. */
+    /** Creates a node's agent CA with an explicit start time, such as just after its predecessor's revocation. */
     public CertificateAuthority createAgentIssuer(
             String node, Instant notBefore, Duration validity) {
         if (issuer().getBasicConstraints() < 1) {
@@ -167,11 +165,11 @@ public final class CertificateAuthority {
     }
 
     /**
-     * A deputy of this issuer of members for one newcomer. It bears this issuer's name, as a new key of an authority
-     * does (RFC 5280, "self-issued"), and so does not count against the length of a path.
+     * Creates a deputy: a sub-CA of this member CA for one joining node or operator. It has this CA's subject name
+     * ("self-issued" in RFC 5280), so it does not count against the path length.
      *
      * @param scope {@code NODE} or {@code OPERATOR}
-     * @param notBefore when it begins, and all that it certifies has to
+     * @param notBefore the start of its validity, which every certificate that it issues must share
      */
     public CertificateAuthority createDeputy(
             IssuerIdentity.Scope scope, String id, Instant notBefore, Duration validity) {
@@ -182,19 +180,19 @@ public final class CertificateAuthority {
     }
 
     /**
-     * This authority, writing these rights into what it certifies for operators and their deputies. Without this it gives
-     * all that it has; every peer refuses what a deputy gave beyond that.
+     * Returns a copy that grants these rights to operators and their deputies, instead of all its own. Peers reject a
+     * certificate with more rights than its deputy has.
      */
     public CertificateAuthority giving(Rights given) {
         return new CertificateAuthority(cluster, root, chain, key, clock, random, given);
     }
 
-    /** Its certificates and its open key. */
+    /** Returns this CA's certificates and unencrypted private key. */
     public MemberCredentials credentials() {
         return new MemberCredentials(root, chain.isEmpty() ? List.of(root) : chain, key);
     }
 
-    /** The authority, not a root, that {@link #credentials} came from. */
+    /** Recreates a non-root CA from its {@link #credentials}. */
     public static CertificateAuthority of(
             MemberCredentials own, InstantSource clock, SecureRandom random) {
         return new CertificateAuthority(
@@ -262,12 +260,12 @@ public final class CertificateAuthority {
     }
 
     /**
-     * The same certificate once more, with a later end: same identity, key, hosts and rights. It begins
-     * when the old one did, so that what revokes the old one revokes it, too.
+     * Reissues a certificate with a later expiry and the same identity, key, hosts and rights. It keeps its start time, so a
+     * revocation of the old certificate covers the new one too.
      *
-     * @param old a peer's certificate, or the one of an issuer of agents
-     * @return it, then this authority's; without the root
-     * @throws CertificateException when it names neither
+     * @param old the certificate of a peer or of an agent CA
+     * @return the new chain, leaf first, without the root
+     * @throws CertificateException for any other kind of certificate
      */
     public List<X509Certificate> renew(X509Certificate old, Duration validity)
             throws CertificateException {
@@ -293,20 +291,17 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Renews what a node shows as its own. It is not believed: else a stolen one would have anything signed.
+     * Renews a certificate presented by a node. Verifies it first, or a compromised node could get anything signed.
      *
-     * @param shown a certificate, then its issuers'
-     * @throws CertificateException unless this authority, or the node's deputy, has issued it to a node
+     * @param presented the certificate, then its issuers'
+     * @throws CertificateException unless this CA, or the node's deputy, issued it to a node
      */
     public List<X509Certificate> renewForNode(List<X509Certificate> shown, Duration validity)
             throws CertificateException {
         return renewForNode(shown, validity, issuer());
     }
 
-    /**
-     * As {@link #renewForNode}, for what another issuer of members under this root has certified. The caller checks that it is not
-     * revoked.
-     */
+    /** Like {@link #renewForNode}, for a certificate from another member CA under this root. The caller checks for revocation. */
     public List<X509Certificate> takeOverForNode(List<X509Certificate> shown, Duration validity)
             throws CertificateException {
         if (!isSigned(shown.getLast(), root)) {
@@ -351,16 +346,20 @@ public final class CertificateAuthority {
         }
     }
 
-    /** Reads what {@link #save} wrote. @throws IOException when the files do not fit together */
+    /**
+     * Loads a CA written by {@link #save}.
+     *
+     * @throws IOException if the files are unreadable or invalid
+     */
     public static CertificateAuthority load(Path folder, InstantSource clock, SecureRandom random)
             throws IOException {
         return load(folder, Pem.readKey(folder.resolve("key.pem")), clock, random);
     }
 
     /**
-     * Reads what {@link #seal} wrote. The caller wipes the passphrase.
+     * Decrypts a CA written by {@link #seal}. The caller wipes the passphrase.
      *
-     * @throws WrongPassphrase when it does not open the key
+     * @throws WrongPassphrase if the passphrase does not decrypt the key
      */
     public static CertificateAuthority open(
             Path folder, char[] passphrase, InstantSource clock, SecureRandom random)
@@ -390,10 +389,7 @@ public final class CertificateAuthority {
         credentials().save(folder);
     }
 
-    /**
-     * Writes {@code ca.pem}, {@code cert.pem} and {@code key.sealed}, which the passphrase opens, durably.
-     * The caller wipes the passphrase.
-     */
+    /** Durably writes {@code ca.pem}, {@code cert.pem} and the encrypted {@code key.sealed}. The caller wipes the passphrase. */
     public void seal(Path folder, char[] passphrase) throws IOException {
         Pem.writeCertificates(folder.resolve("ca.pem"), List.of(root));
         Pem.writeCertificates(folder.resolve("cert.pem"), chain.isEmpty() ? List.of(root) : chain);
@@ -401,10 +397,10 @@ public final class CertificateAuthority {
     }
 
     /**
-     * This authority with its renewed certificate.
+     * Returns a copy of this CA with a renewed certificate.
      *
-     * @param renewed its own, then those above it
-     * @throws CertificateException when it is of another key
+     * @param renewed the new chain, this CA's certificate first
+     * @throws CertificateException if it certifies a different key
      */
     public CertificateAuthority renewed(List<X509Certificate> renewed) throws CertificateException {
         if (!renewed.get(0).getPublicKey().equals(issuer().getPublicKey())) {
@@ -414,12 +410,11 @@ public final class CertificateAuthority {
         return new CertificateAuthority(cluster, root, renewed, key, clock, random);
     }
 
-    /** Its own certificate, then those above it; of a root none. */
+    /** Returns this CA's certificate and its intermediate issuers'; empty for a root. */
     public List<X509Certificate> chain() {
         return chain;
     }
 
-    /** The cluster whose authority this is. */
     public UUID cluster() {
         return cluster;
     }
@@ -443,7 +438,7 @@ public final class CertificateAuthority {
         return issue(role, id, publicKey, now.minus(EARLY), now.plus(validity), hosts);
     }
 
-    /** The same, for an explicit time. */
+    /** Certifies a key for an explicit validity period. */
     public List<X509Certificate> issue(
             String role,
             String id,
@@ -491,14 +486,14 @@ public final class CertificateAuthority {
         return List.copyOf(issued);
     }
 
-    /** A new key pair and its certificate. */
+    /** Generates a key pair and certifies it. */
     public MemberCredentials enrol(String role, String id, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
         return new MemberCredentials(
                 root, issue(role, id, pair.getPublic(), validity, hosts), pair.getPrivate());
     }
 
-    /** The same, for one that begins at a certain time: after its predecessor was revoked. */
+    /** Generates and certifies a key pair with an explicit start time, such as just after its predecessor's revocation. */
     public MemberCredentials enrol(
             String role, String id, Instant notBefore, Duration validity, List<String> hosts) {
         KeyPair pair = generateKeyPair(random);
@@ -509,7 +504,11 @@ public final class CertificateAuthority {
                 pair.getPrivate());
     }
 
-    /** The cluster of a root certificate. @throws IllegalArgumentException when it is none */
+    /**
+     * Returns the cluster id in a root certificate.
+     *
+     * @throws IllegalArgumentException if it is not a Holdfast root
+     */
     public static UUID clusterOf(X509Certificate root) {
         String name = root.getSubjectX500Principal().getName();
         int at = name.indexOf("O=holdfast ");
@@ -596,7 +595,7 @@ public final class CertificateAuthority {
         return new BigInteger(127, random).setBit(126);
     }
 
-    /** Names are built as text: what could end a part of it is left out. */
+    /** Replaces characters that could be special in a distinguished name, which is built by concatenation. */
     private static String plain(String value) {
         return value.replaceAll("[^A-Za-z0-9._@-]", "_");
     }

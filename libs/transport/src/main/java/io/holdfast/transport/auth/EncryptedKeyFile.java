@@ -62,22 +62,22 @@ public final class EncryptedKeyFile {
         Pem.writeSecret(file, LABEL, seal(key, passphrase, Argon2id.Cost.DEFAULT, random));
     }
 
-    /** What encrypts this key for a keyring. */
+    /** Returns a function that encrypts this key under a keyring's master secret. */
     public static Keyring.IssuerSealer sealer(PrivateKey key, SecureRandom random) {
         return secret -> seal(key, secret, Argon2id.Cost.MINIMAL, random);
     }
 
-    /** The text of the member CA's file. */
+    /** Returns the text of the member CA's key file. */
     public static String ofIssuer(Keyring keyring) {
         return text(Base64.getDecoder().decode(keyring.issuerKey()), keyring);
     }
 
-    /** The text of a file with any key, which the passphrases of this keyring open. */
+    /** Returns the text of a key file that any passphrase of the keyring unlocks. */
     public static String of(PrivateKey key, Keyring.Unlocked keyring, SecureRandom random) {
         return text(sealer(key, random).seal(keyring.secret()), keyring.keyring());
     }
 
-    /** A file's text with a later revision of its keyring. */
+    /** Returns a key file's text with its keyring replaced by a newer revision. */
     public static String revised(Path file, Keyring keyring) throws IOException {
         return text(Pem.readBlock(file, LABEL), keyring);
     }
@@ -86,7 +86,11 @@ public final class EncryptedKeyFile {
         return Pem.block(LABEL, sealed) + Pem.block(KEYRING, keyring.bytes());
     }
 
-    /** The keyring in a file's text, if it has one. @throws FormatException when that is damaged */
+    /**
+     * Returns the keyring in a key file's text, if any.
+     *
+     * @throws FormatException if it is damaged
+     */
     public static Optional<Keyring> keyring(String text) {
         Matcher block = KEYRING_BLOCK.matcher(text);
         if (!block.find()) {
@@ -138,10 +142,10 @@ public final class EncryptedKeyFile {
     }
 
     /**
-     * Opens the file. The caller wipes the passphrase.
+     * Reads and decrypts a key file. The caller wipes the passphrase.
      *
-     * @throws WrongPassphrase when it does not open, or the file was changed
-     * @throws IOException when there is no such file, or it is none of these
+     * @throws WrongPassphrase if the passphrase is wrong or the file was modified
+     * @throws IOException if the file is missing or malformed
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
         byte[] sealed = Pem.readBlock(file, LABEL);

@@ -28,10 +28,10 @@ import java.util.UUID;
  * the ticket, and the storage enforces it. A compromised agent is thus limited to the jobs ordered for it. Thread-safe.
  */
 public final class JobTickets {
-    /** How long a ticket opens sessions: a job may wait for its turn that long. */
+    /** How long a ticket can open sessions, and thus how long a job may stay queued. */
     public static final Duration LIFE = Duration.ofHours(24);
 
-    /** PIECE frames in a ticket. */
+    /** The maximum number of pieces that one ticket names. */
     public static final int MAX_PIECES = 1000;
 
     private static final String PURPOSE = "holdfast ticket 2";
@@ -43,11 +43,11 @@ public final class JobTickets {
     private final InstantSource clock;
 
     /**
-     * A judge.
+     * Creates a storage's ticket verifier.
      *
-     * @param own certificate of the storage, and whom its cluster trusts
-     * @param check obeys the epoch in a good ticket
-     * @param namespace what is served: production, or a rehearsal's sandbox
+     * @param tls the storage's identity and trusted certificates
+     * @param contextCheck adopts the epoch of a valid ticket
+     * @param namespace production, or a rehearsal's sandbox
      */
     public JobTickets(
             TlsMaterial own,
@@ -77,15 +77,15 @@ public final class JobTickets {
                 .build();
     }
 
-    /** When a ticket ends that is made now. */
+    /** Returns the expiry of a ticket issued now. */
     public static long endMicros(InstantSource clock) {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().plus(LIFE));
     }
 
     /**
-     * What a ticket says, to whom it was given. Its signature is the storage's to check.
+     * Parses a ticket for its holder. Only the storage verifies the signature.
      *
-     * @throws io.grpc.StatusRuntimeException REFUSED when there is none
+     * @throws io.grpc.StatusRuntimeException REFUSED if the ticket is missing or malformed
      */
     public static TicketBody read(Ticket ticket) {
         try {
@@ -94,7 +94,7 @@ public final class JobTickets {
                 return body;
             }
         } catch (InvalidProtocolBufferException e) {
-            // Said below.
+            // Reported below.
         }
         throw RpcErrors.refused(
                 "The order has no ticket for a storage", "Run the job again, from a node");
@@ -107,7 +107,7 @@ public final class JobTickets {
                 .build();
     }
 
-    /** Reads {@link #limitedTo}, and nothing else of a ticket. An empty ticket names no piece. */
+    /** Extracts only the piece restriction set by {@link #limitedTo}. An empty ticket names no piece. */
     public static TicketBody limitOf(Ticket ticket) {
         try {
             return TicketBody.newBuilder()
@@ -119,10 +119,10 @@ public final class JobTickets {
     }
 
     /**
-     * Judges the ticket of an agent that opens a session, and obeys the epoch in it.
+     * Verifies the ticket of an agent that opens a session, and adopts its epoch.
      *
-     * @throws io.grpc.StatusRuntimeException UNAUTHORIZED when it is nobody's or somebody else's,
-     *     STALE_EPOCH, REFUSED when it has ended
+     * @throws io.grpc.StatusRuntimeException UNAUTHORIZED if the ticket is invalid or for another session, STALE_EPOCH, or
+     *     REFUSED if it has expired
      */
     public TicketBody admit(Ticket ticket, PeerIdentity agent, UUID job, Purpose purpose) {
         PeerIdentity signer;
@@ -174,7 +174,7 @@ public final class JobTickets {
                         .verify(PURPOSE, ticket.getBody(), own);
         String speaker = RequestContextCheck.speaker(namespace);
         if (!signer.role().equals(speaker)) {
-            throw new CertificateException(signer + " has signed it, which is no " + speaker);
+            throw new CertificateException(signer + " has signed it, but does not have the role " + speaker);
         }
         return signer;
     }

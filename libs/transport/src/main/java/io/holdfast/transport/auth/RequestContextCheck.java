@@ -18,16 +18,14 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Checks a request's context first: known protocol, own namespace, same cluster, and no lower epoch than one accepted before. The
- * namespace comes before any epoch is looked at: a rehearsal's token is refused by its type, however high it is. Thread-safe.
+ * Checks a request's context first: known protocol, own namespace, same cluster, and no lower epoch than one accepted before. The namespace is checked before the epoch, so a rehearsal's token is refused by its type, however high it is. Thread-safe.
  *
  * <table>
- * <caption>A higher epoch than the one obeyed here</caption>
+ * <caption>An epoch higher than the highest accepted</caption>
  * <tr><th>from</th><th>is</th></tr>
- * <tr><td>a node; in a rehearsal its sandbox</td><td>obeyed, durably, before anything else is done</td></tr>
- * <tr><td>a storage, an operator</td><td>not obeyed; the request is served</td></tr>
- * <tr><td>an agent, a portal</td><td>refused, with an alarm: they have theirs from a node, which has told
- * this process, too ({@link JobTickets})</td></tr>
+ * <tr><td>a node; in a rehearsal its sandbox</td><td>adopted durably, before anything else is done</td></tr>
+ * <tr><td>a storage, an operator</td><td>not adopted; the request is served</td></tr>
+ * <tr><td>an agent, a portal</td><td>refused, with an alarm: their epoch comes from a node, which informs this process too ({@link JobTickets})</td></tr>
  * <tr><td>anybody, {@linkplain Epoch#mayFollow impossible}</td><td>refused, with an alarm</td></tr>
  * </table>
  */
@@ -39,12 +37,12 @@ public final class RequestContextCheck {
     private final SecurityAlarmSink alarms;
     private final EpochNamespace namespace;
 
-    /** Checks production's requests for one cluster and one guard. */
+    /** Checks requests of the production namespace. */
     public RequestContextCheck(UUID cluster, EpochGuard guard, SecurityAlarmSink alarms) {
         this(cluster, guard, alarms, EpochNamespace.PRODUCTION);
     }
 
-    /** Checks requests of a namespace; the guard is one of that namespace. */
+    /** Checks requests of the given namespace, to which the guard must belong. */
     public RequestContextCheck(
             UUID cluster, EpochGuard guard, SecurityAlarmSink alarms, EpochNamespace namespace) {
         this.cluster = cluster;
@@ -54,20 +52,19 @@ public final class RequestContextCheck {
     }
 
     /**
-     * A context that passed.
+     * A validated request context.
      *
-     * @param epoch of the sender
-     * @param stale true when a higher epoch has been accepted (only {@link #acceptStale} gives this)
-     * @param operation the sender's operation id; all zeros when it gave none
+     * @param epoch the sender's epoch
+     * @param stale whether a higher epoch has been accepted; only possible with {@link #acceptStale}
+     * @param operation the sender's operation id; all zeros if it sent none
      */
     public record Accepted(Epoch epoch, boolean stale, UUID operation) {}
 
     /**
-     * Accepts the context of a request that must not be of a lower epoch.
+     * Validates a request's context, rejecting stale epochs.
      *
-     * @throws StatusRuntimeException STALE_EPOCH, REHEARSAL (another namespace), UNAUTHORIZED (foreign
-     *     cluster), WRONG_VERSION, REFUSED (malformed, or an epoch that is not the sender's to give),
-     *     UNAVAILABLE (the epoch could not be made durable)
+     * @throws StatusRuntimeException STALE_EPOCH, REHEARSAL (another namespace), UNAUTHORIZED (foreign cluster), WRONG_VERSION,
+     *     REFUSED (malformed, or an epoch that the sender may not announce), UNAVAILABLE (the epoch could not be made durable)
      */
     public Accepted accept(RequestContext context) {
         Accepted accepted = acceptStale(context);
@@ -77,10 +74,7 @@ public final class RequestContextCheck {
         return accepted;
     }
 
-    /**
-     * Accepts also a lower epoch: for requests that are harmless in any (to describe, to read, to put
-     * chunks).
-     */
+    /** Like {@link #accept}, but allows a stale epoch. For requests that are safe in any epoch: describe, read, put chunks. */
     public Accepted acceptStale(RequestContext context) {
         requireFitting(context, cluster, namespace);
         try {
@@ -98,7 +92,7 @@ public final class RequestContextCheck {
         }
     }
 
-    /** @return whether a still higher one was accepted meanwhile */
+    /** Handles an epoch above the highest accepted. Returns true if an even higher one was accepted concurrently. */
     private boolean higher(Epoch epoch) {
         PeerIdentity peer = PeerIdentity.current();
         if (peer.role().equals(speaker(namespace))) {
@@ -120,7 +114,7 @@ public final class RequestContextCheck {
         return false;
     }
 
-    /** Whose epochs are accepted in a namespace. */
+    /** Returns the role that may announce new epochs in a namespace. */
     static String speaker(EpochNamespace namespace) {
         return namespace == EpochNamespace.DRILL ? PeerIdentity.REHEARSAL : PeerIdentity.NODE;
     }
@@ -136,10 +130,9 @@ public final class RequestContextCheck {
     }
 
     /**
-     * Obeys an epoch that a node has given, durably.
+     * Durably adopts an epoch announced by a node.
      *
-     * @param from that node
-     * @return false when a higher one was accepted before
+     * @return false if a higher epoch was already accepted
      * @throws StatusRuntimeException REFUSED (impossible), UNAVAILABLE (could not be made durable)
      */
     boolean obey(Epoch epoch, PeerIdentity from) {
@@ -159,10 +152,9 @@ public final class RequestContextCheck {
     }
 
     /**
-     * Checks all but the epoch, for a receiver that obeys none.
+     * Checks the protocol, namespace and cluster, but not the epoch.
      *
-     * @throws StatusRuntimeException WRONG_VERSION, REHEARSAL, UNAUTHORIZED (foreign cluster), REFUSED
-     *     (malformed)
+     * @throws StatusRuntimeException WRONG_VERSION, REHEARSAL, UNAUTHORIZED (foreign cluster), REFUSED (malformed)
      */
     public static void requireFitting(
             RequestContext context, UUID cluster, EpochNamespace namespace) {

@@ -17,21 +17,16 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Bytes that a member of the cluster has signed with the key of its certificate: ECDSA with SHA-256 over a
- * purpose, a zero byte, and the bytes. The certificates travel along.
+ * A cluster member's signature, with its certificate chain: ECDSA with SHA-256 over a purpose, a zero byte, and the payload.
  *
- * @param signature DER
- * @param chain X.509 in DER: the signer's, then its issuers'; without the root
+ * @param signature in DER
+ * @param chain X.509 in DER: the signer's certificate, then its issuers', without the root
  */
 public record SignedBytes(ByteString signature, List<ByteString> chain) {
     private static final String ALGORITHM = "SHA256withECDSA";
     private static final int MAX_CHAIN = 4;
 
-    /**
-     * Signs.
-     *
-     * @param purpose what such bytes are, so that they cannot be taken for others
-     */
+    /** @param purpose a domain separator, so that the signature is not valid for another kind of message */
     public static SignedBytes sign(String purpose, ByteString bytes, TlsMaterial signer) {
         try {
             Signature signature = Signature.getInstance(ALGORITHM);
@@ -54,8 +49,7 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
     /**
      * Verifies the signature for this purpose and returns the signer.
      *
-     * @param judge knows whom its cluster trusts now
-     * @throws GeneralSecurityException when nobody of this cluster has, or they are others
+     * @throws GeneralSecurityException if the signature does not match, or the signer is not a trusted member of the cluster
      */
     public PeerIdentity verify(String purpose, ByteString bytes, TlsMaterial judge)
             throws GeneralSecurityException {
@@ -91,8 +85,8 @@ public record SignedBytes(ByteString signature, List<ByteString> chain) {
                                     new ByteArrayInputStream(certificate.toByteArray())));
         }
         PeerIdentity signer = judge.judge(certificates);
-        // Operators sign grants here, for one client or a group; and statements, for which the
-        // caller asks more.
+        // Grants need restore permission for some client or group; for statements, the caller
+        // checks more.
         if (signer.role().equals(PeerIdentity.OPERATOR)
                 && !suffice.test(CertifiedRights.of(certificates.getFirst()))) {
             throw new CertificateException(signer + " has signed it, without restore permission");

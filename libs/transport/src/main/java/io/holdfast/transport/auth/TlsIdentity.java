@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** The {@link Identity} of an identity folder, as nodes and operators have one. */
+/** The {@link Identity} of a node or operator, backed by its TLS credentials. */
 public record TlsIdentity(TlsMaterial tls) implements Identity {
     private static final Duration CONNECT = Duration.ofSeconds(3);
 

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a roaming agent attached to every node of both sites, and leads their tunnels to its own port. Thread-safe. */
+/** Keeps a roaming agent attached to every node of both sites, and forwards their tunnels to its local port. Thread-safe. */
 public final class AgentDialer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AgentDialer.class);
 
@@ -47,8 +47,8 @@ public final class AgentDialer implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param own where the agent listens, on loopback
-     * @param learned is given the list of nodes whenever one sends it, to {@link #dial} them
+     * @param agentAddress the agent's loopback address
+     * @param onServerList receives each node list that a node sends, and should pass it to {@link #dial}
      */
     public AgentDialer(TlsMaterial tls, InetSocketAddress own, Consumer<List<Endpoint>> learned) {
         this.tls = tls;
@@ -57,8 +57,8 @@ public final class AgentDialer implements AutoCloseable {
     }
 
     /**
-     * Attaches to these nodes. A connection to another one lasts until it ends: a node that has just moved announces its old address
-     * first, and corrects that over the same connection.
+     * Sets the nodes to attach to. An open connection to an unlisted node is kept until it ends, since a node that has just
+     * moved first announces its old address and then corrects it over the same connection.
      */
     public synchronized void dial(List<Endpoint> servers) {
         wanted = List.copyOf(servers);
@@ -110,7 +110,7 @@ public final class AgentDialer implements AutoCloseable {
                     log.info("not connected to {}, and trying again: {}", server, why);
                     told = why;
                 }
-                // At random, because all agents lose a node at the same moment.
+                // Add jitter, because all agents lose a node at the same moment.
                 Thread.sleep(
                         ThreadLocalRandom.current()
                                 .nextLong(pause.toMillis() / 2, pause.toMillis()));
@@ -121,7 +121,7 @@ public final class AgentDialer implements AutoCloseable {
         }
     }
 
-    /** Serves one connection. @return why it has ended */
+    /** Serves one connection until it ends, and returns the reason. */
     private String attach(Endpoint server) {
         ManagedChannel channel = GrpcTls.dialIn(server, tls);
         try {

@@ -37,12 +37,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** A node's end of the connections of roaming agents: knows who is attached, and asks them for tunnels. Thread-safe. */
+/** The node's side of roaming agents' connections: tracks the attached agents and requests tunnels from them. Thread-safe. */
 public final class DialInService implements BindableService, DialInGrpc.AsyncService {
     /** The roles that may call this service. */
     public static final Set<String> ROLES = Set.of(PeerIdentity.AGENT);
 
-    /** Below the ten seconds that a caller waits for its proxy. */
+    /** Shorter than the caller's ten-second proxy timeout. */
     private static final Duration TUNNEL_WAIT = Duration.ofSeconds(8);
 
     private static final Context.Key<SSLSession> SESSION = Context.key("holdfast-tls-session");
@@ -52,12 +52,12 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
     private final Map<ByteString, Wanted> wanted = new ConcurrentHashMap<>();
     private volatile List<Endpoint> servers = List.of();
 
-    /** @param refusal why the agent of a client id, with this key, may not attach; empty if it may */
+    /** @param admissionCheck maps a client id and key to the reason for refusing the agent; empty to admit it */
     public DialInService(BiFunction<String, PublicKey, Optional<String>> refusal) {
         this.refusal = refusal;
     }
 
-    /** A tunnel that an agent was asked for. */
+    /** A tunnel that has been requested from an agent. */
     private record Wanted(
             String client,
             TunnelBridge bridge,
@@ -81,7 +81,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
                                 "Another connection of this client has replaced this one",
                                 "If its machine was cloned, add the clone as a client of its own"));
             } catch (RuntimeException e) {
-                // It has ended already.
+                // The call has already ended.
             }
         }
     }
@@ -102,7 +102,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
                 });
     }
 
-    /** Sets the nodes that agents are to attach to, and tells them of a change. */
+    /** Sets the nodes that agents should attach to, and notifies the agents if the list changed. */
     public void announce(List<Endpoint> newest) {
         if (!newest.equals(servers)) {
             servers = List.copyOf(newest);
@@ -117,7 +117,7 @@ public final class DialInService implements BindableService, DialInGrpc.AsyncSer
                 .build();
     }
 
-    /** A connection that has died silently counts for up to a minute. */
+    /** Whether the client's agent is attached. May stay true for up to a minute after a connection dies silently. */
     public boolean isAttached(UUID client) {
         return attached.containsKey(client.toString());
     }

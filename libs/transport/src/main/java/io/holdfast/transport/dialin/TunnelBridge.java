@@ -10,7 +10,7 @@ import java.net.Socket;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Copies bytes both ways between a socket and one end of a tunnel, with flow control. The end of either ends the other. */
+/** Copies bytes both ways between a socket and one end of a tunnel, with flow control. Closing either closes the other. */
 final class TunnelBridge implements StreamObserver<TunnelData> {
     private static final int BLOCK_BYTES = 32 << 10;
 
@@ -26,7 +26,7 @@ final class TunnelBridge implements StreamObserver<TunnelData> {
         ready.release();
     }
 
-    /** Sends what the socket receives, until it is closed. Blocks. */
+    /** Copies from the socket to the tunnel, blocking until the socket closes. */
     void pump(CallStreamObserver<TunnelData> tunnel) {
         try (socket) {
             socket.setTcpNoDelay(true);
@@ -75,7 +75,7 @@ final class TunnelBridge implements StreamObserver<TunnelData> {
         try {
             socket.close();
         } catch (IOException e) {
-            // Nothing more is sent on it.
+            // The socket is no longer needed.
         }
     }
 }

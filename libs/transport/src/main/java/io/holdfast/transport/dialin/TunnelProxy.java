@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An HTTP CONNECT proxy on loopback that leads to attached agents, so that a node calls them with the same channels as all
- * others. It gives a local user no more than an agent's open port would: the agent asks for a certificate.
+ * A loopback HTTP CONNECT proxy to attached roaming agents, so that a node can call them over ordinary channels. It exposes no
+ * more to local users than an agent's open port would, since the agent requires a client certificate.
  */
 public final class TunnelProxy implements AutoCloseable {
     private static final Pattern CONNECT = Pattern.compile("CONNECT ([0-9a-f-]{36}):");
@@ -31,9 +31,9 @@ public final class TunnelProxy implements AutoCloseable {
     private final ServerSocket listener;
 
     /**
-     * Listens at a free port.
+     * Listens on a free port.
      *
-     * @param isRefused whether the agent of a client id is kept from attaching
+     * @param isRefused whether the agent with a client id is barred from attaching
      */
     public TunnelProxy(DialInService agents, Predicate<String> isRefused) throws IOException {
         this.isRefused = isRefused;
@@ -56,7 +56,7 @@ public final class TunnelProxy implements AutoCloseable {
                 Socket caller = listener.accept();
                 Thread.ofVirtual().name("tunnel").start(() -> serve(caller));
             } catch (IOException e) {
-                // Closed, or out of files for a moment.
+                // The listener is closed, or file descriptors are temporarily exhausted.
                 LockSupport.parkNanos(100_000_000);
             }
         }

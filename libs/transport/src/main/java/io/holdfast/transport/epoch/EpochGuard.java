@@ -54,10 +54,9 @@ public final class EpochGuard {
     }
 
     /**
-     * Makes the file, durable when this returns: for {@code init} and enrolment, which know the
-     * cluster's present epoch.
+     * Durably creates the epoch file. For {@code init} and enrolment, which know the cluster's current epoch.
      *
-     * @throws MissingEpochException when a file is there already
+     * @throws MissingEpochException if the file already exists
      */
     public static EpochGuard create(Path file, Epoch epoch) throws IOException {
         if (Files.exists(file)) {
@@ -84,11 +83,11 @@ public final class EpochGuard {
     }
 
     /**
-     * Accepts {@code epoch}: returns when it is the highest, durably.
+     * Accepts an epoch, returning once it is durably recorded as the highest.
      *
-     * @throws StaleEpochException when a higher one was accepted before; nothing changed
-     * @throws ImpossibleEpochException as {@link #requirePossible}; nothing changed
-     * @throws IOException when it could not be made durable: it is not accepted, try again
+     * @throws StaleEpochException if a higher one was already accepted; nothing changed
+     * @throws ImpossibleEpochException see {@link #requirePossible}; nothing changed
+     * @throws IOException if it could not be made durable; it is not accepted, and the caller may retry
      */
     public void observe(Epoch epoch) throws StaleEpochException, IOException {
         Epoch now = max;
@@ -123,15 +122,11 @@ public final class EpochGuard {
         }
     }
 
-    /**
-     * Promises never again to obey anything lower than {@code epoch}; the same durable value as
-     * {@link #observe}, under the name that the site protocol uses. Promising it again is harmless.
-     */
+    /** Promises never to accept a lower epoch. The site protocol's name for {@link #observe}. Idempotent. */
     public void promise(Epoch epoch) throws StaleEpochException, IOException {
         observe(epoch);
     }
 
-    /** The file. */
     public Path file() {
         return file;
     }

@@ -4,7 +4,6 @@ import io.holdfast.standard.Epoch;
 
 /** The epoch cannot have resulted from any change of the active site. Refused regardless of the sender. */
 public final class ImpossibleEpochException extends IllegalArgumentException {
-    /** Tells that {@code offered} came where {@code max} was the highest that was known. */
     public ImpossibleEpochException(Epoch offered, Epoch max) {
         super(
                 "Refused epoch "

@@ -7,7 +7,6 @@ import java.io.IOException;
  * with the cluster's current epoch; it never restarts at epoch 0.
  */
 public final class MissingEpochException extends IOException {
-    /** With a message that names the file, what is wrong with it and what to do. */
     public MissingEpochException(String message) {
         super(message);
     }

@@ -6,7 +6,6 @@ import io.holdfast.standard.Epoch;
 public final class StaleEpochException extends Exception {
     private final Epoch max;
 
-    /** Tells that {@code offered} came after {@code max} had been accepted. */
     public StaleEpochException(Epoch offered, Epoch max) {
         super(
                 "Refused epoch "

@@ -35,7 +35,7 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
 /**
- * Joins a cluster with a token: {@link #claim}, store the result, {@link #done}. Tries every node until the active site's leader
+ * Joins a cluster with a token: {@link #claim}, store the result, {@link #confirm}. Tries every node until the active site's leader
  * responds. The key is written to disk first, so an interrupted join can be retried on this machine and no other. Not thread-safe.
  */
 public final class JoinClient {
@@ -44,7 +44,7 @@ public final class JoinClient {
     private static final int MAX_ANSWER = 1 << 20;
     private static final int MAX_SAID = 500;
 
-    /** With their pauses, they outlast an election. */
+    /** Enough rounds, with their delays, to outlast a leader election. */
     private static final int ROUNDS = 6;
 
     private static final Duration PAUSE = Duration.ofSeconds(3);
@@ -57,10 +57,10 @@ public final class JoinClient {
     private final List<Endpoint> doors;
 
     /**
-     * Makes a key, or takes that of an attempt before.
+     * Generates a key pair, or reuses the one from an interrupted attempt.
      *
-     * @param folder keeps it until {@link #done}; made when missing
-     * @param notes takes lines for people: what is waited for
+     * @param folder holds the key until {@link #confirm}; created if missing
+     * @param notes receives progress messages for the user
      */
     public JoinClient(JoinToken token, Path folder, Consumer<String> notes) throws IOException {
         this.token = token;
@@ -91,10 +91,10 @@ public final class JoinClient {
     }
 
     /**
-     * What a newcomer is given.
+     * The response to a claim.
      *
-     * @param parcel by the operator; no server has read or changed it
-     * @param answer by the node
+     * @param payload the operator's data, which no server can read or alter
+     * @param answer the node's own response
      */
     public record Response(JsonView parcel, JsonView answer) {
         /** The cluster's root certificate. */
@@ -102,7 +102,7 @@ public final class JoinClient {
             return Pem.certificates(parcel.string("root")).getFirst();
         }
 
-        /** Never a secret. */
+        /** Omits all secrets. */
         @Override
         public String toString() {
             return "Welcome";
@@ -119,7 +119,11 @@ public final class JoinClient {
         return doors.getFirst();
     }
 
-    /** Takes the invitation: from now on it is good for nobody else. @throws JoinException with why not */
+    /**
+     * Claims the invitation, after which no other machine can use it.
+     *
+     * @throws JoinException if the claim is refused or unanswered
+     */
     public Response claim() throws IOException {
         try {
             JsonView answer = ask(JoinRequest.CLAIM);
@@ -132,11 +136,7 @@ public final class JoinClient {
         }
     }
 
-    /**
-     * Ends the invitation, once all is on disk.
-     *
-     * @return what the cluster finds wrong with the newcomer
-     */
+    /** Closes the invitation once everything is on disk. Returns any problem that the cluster found with the new member. */
     public Optional<String> done() throws IOException {
         try {
             return ask(JoinRequest.DONE)

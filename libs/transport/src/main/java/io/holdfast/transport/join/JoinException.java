@@ -4,13 +4,13 @@ import java.io.IOException;
 
 /** A join has failed. The message says why, and what to do next. */
 public final class JoinException extends IOException {
-    /** Nobody was reached who could decide; the token is as good as before. */
+    /** The exit code when no leader was reached. The token is still valid. */
     public static final int FAILED = 1;
 
     /** The cluster has refused the token. */
     static final int REFUSED = 3;
 
-    /** The answer got lost; the same machine may ask again. */
+    /** The exit code when the response was lost. The same machine may retry. */
     static final int UNKNOWN = 4;
 
     private static final long serialVersionUID = 1;
@@ -21,7 +21,7 @@ public final class JoinException extends IOException {
         this.exitCode = exitCode;
     }
 
-    /** As of every command: 1 failed, 3 refused, 4 outcome unknown. */
+    /** Returns the command's exit code: 1 failed, 3 refused, 4 outcome unknown. */
     public int exitCode() {
         return exitCode;
     }

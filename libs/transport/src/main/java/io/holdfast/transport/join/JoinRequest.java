@@ -18,13 +18,17 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
     /** The maximum size of a join request. */
     public static final int MAX_BYTES = 1024;
 
-    /** Where an invitation is taken. */
+    /** The path at which the client claims an invitation. */
     public static final String CLAIM = "/join/claim";
 
     /** The path at which the client confirms that it has stored the response. */
     public static final String DONE = "/join/done";
 
-    /** Reads {@link #print}. @throws FormatException when it is none */
+    /**
+     * Parses the output of {@link #toJson}.
+     *
+     * @throws FormatException if it is malformed
+     */
     public static JoinRequest parse(String text) {
         JsonView said = Json.parse(text, MAX_BYTES).view();
         return new JoinRequest(
@@ -34,7 +38,6 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
                 EcKeys.publicKey(said.string("key")));
     }
 
-    /** As JSON. */
     public String print() {
         return Json.object()
                 .put("invitation", invitation)
@@ -45,12 +48,12 @@ public record JoinRequest(UUID invitation, String proof, String mark, PublicKey 
                 .print();
     }
 
-    /** What the cluster state knows this newcomer by. */
+    /** Returns the digest that identifies this joining machine in the cluster state. */
     public String claim() {
         return JoinToken.digest(mark + " " + EcKeys.print(key));
     }
 
-    /** Never a secret. */
+    /** Omits all secrets. */
     @Override
     public String toString() {
         return "Knock[" + invitation + "]";

@@ -42,7 +42,6 @@ import javax.crypto.spec.SecretKeySpec;
  * the key of the payload, which the cluster keeps for the newcomer and cannot decrypt. Immutable.
  */
 public final class JoinToken {
-    /** No token is longer. */
     public static final int MAX_CHARS = 4096;
 
     private static final Pattern FORM =
@@ -62,7 +61,7 @@ public final class JoinToken {
         this.doors = List.copyOf(doors);
     }
 
-    /** A new one for an {@code agent}, a {@code node} or an {@code operator}. */
+    /** Creates a token for the role {@code agent}, {@code node} or {@code operator}. */
     public static JoinToken create(
             String role,
             UUID invitation,
@@ -82,7 +81,11 @@ public final class JoinToken {
                 doors);
     }
 
-    /** Reads {@link #print}. @throws FormatException which never shows the secret */
+    /**
+     * Parses the output of {@link #print}.
+     *
+     * @throws FormatException if it is malformed; the message never includes the secret
+     */
     public static JoinToken parse(String text) {
         Matcher parts = FORM.matcher(text.length() > MAX_CHARS ? "" : text.strip());
         if (!parts.matches()) {
@@ -104,7 +107,7 @@ public final class JoinToken {
                 "holdfast1.ROLE.SECRET@HOST:PORT; copy the whole line again");
     }
 
-    /** Reads the first line of a stream. */
+    /** Parses a token from the first line of a stream. */
     public static JoinToken read(InputStream in) throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int c = in.read();
@@ -118,7 +121,7 @@ public final class JoinToken {
         return parse(TextFiles.firstLine(line.toByteArray()));
     }
 
-    /** The token itself, with its secret. */
+    /** Returns the token's text, including its secret. */
     public String print() {
         return "holdfast1."
                 + role
@@ -128,7 +131,7 @@ public final class JoinToken {
                 + doors.stream().map(Endpoint::toString).collect(Collectors.joining(","));
     }
 
-    /** What the newcomer is to be. */
+    /** Returns the role of the joining member. */
     public String role() {
         return role;
     }
@@ -138,13 +141,13 @@ public final class JoinToken {
         return doors;
     }
 
-    /** The id of its invitation in the cluster state; no secret. */
+    /** Returns the id of the invitation in the cluster state, which is not secret. */
     public UUID invitation() {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return new UUID(in.getLong(), in.getLong());
     }
 
-    /** Whether that is the root of the cluster that invites. */
+    /** Whether the certificate is the root of the inviting cluster. */
     public boolean isRoot(X509Certificate certificate) {
         return Arrays.equals(fingerprint(certificate), 0, PART, bytes, 2 * PART, 3 * PART);
     }
@@ -216,7 +219,7 @@ public final class JoinToken {
         return HexFormat.of().formatHex(sha256().digest(text.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** The same of a file. */
+    /** Returns the SHA-256 of a file, in hex. */
     public static String digest(Path file) throws IOException {
         try (DigestInputStream in = new DigestInputStream(Files.newInputStream(file), sha256())) {
             in.transferTo(OutputStream.nullOutputStream());
@@ -237,7 +240,7 @@ public final class JoinToken {
         }
     }
 
-    /** Never the secret. */
+    /** Omits the secret. */
     @Override
     public String toString() {
         return "Token[" + role + " " + invitation() + "]";

@@ -11,7 +11,7 @@ import java.util.List;
 /** Parses the certificate chains that messages carry. */
 public final class CertificateChainParser {
 
-    /** Most bytes of an answer: a parsed certificate may take a hundred times its size. */
+    /** Limits responses that carry chains, since a parsed certificate can take 100 times its encoded size in memory. */
     public static final int MAX_ANSWER = 64 << 10;
 
     private static final int MAX_CHAIN = 4;
@@ -19,7 +19,11 @@ public final class CertificateChainParser {
 
     private CertificateChainParser() {}
 
-    /** Certificates of their DER. @throws CertificateException also for more or larger ones than there are */
+    /**
+     * Parses DER certificates.
+     *
+     * @throws CertificateException if they are malformed, too many or too large
+     */
     public static List<X509Certificate> read(List<ByteString> chain) throws CertificateException {
         if (chain.size() > MAX_CHAIN || chain.stream().anyMatch(c -> c.size() > MAX_CERTIFICATE)) {
             throw new CertificateException(

@@ -9,19 +9,19 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.HexFormat;
 
 /**
- * Validates the DER of a certificate or a public key before the JDK parses it. The JDK follows algorithms within the parameters of
- * algorithms to any depth, before any signature is checked. Each level of ecdsa-with-Specified doubles its work, so a kilobyte takes a
- * thread for ever. It also rewrites elements of indefinite length, copying all that follows for each. So only strict DER passes: then the
- * JDK sees the same elements as this class. Pure; its time grows with the length.
+ * Validates the DER of a certificate or public key before the JDK parses it, to prevent denial of service. Before checking any
+ * signature, the JDK follows nested algorithm parameters to any depth; each level of ecdsa-with-Specified doubles the work, so
+ * one kilobyte can hang a thread. It also copies all remaining input for each indefinite-length element. Only strict DER is
+ * accepted, so that the JDK sees the same elements as this class. Pure; runs in linear time.
  */
 public final class DerValidator {
-    /** As much as one message of a handshake may have. */
+    /** Equals the size limit of a TLS handshake message. */
     private static final int MOST_BYTES = 16 << 10;
 
-    /** Twice what a certificate has around its extensions' values. */
+    /** Twice the depth at which a real certificate nests its extension values. */
     private static final int MOST_LEVELS = 16;
 
-    /** Of the fields of a TBSCertificate; algorithms have their parameters below. */
+    /** The depth of a TBSCertificate's fields. Algorithm parameters are nested deeper. */
     private static final int FIELDS = 2;
 
     private static final int INDEFINITE = 0x80;
@@ -38,10 +38,10 @@ public final class DerValidator {
     private DerValidator() {}
 
     /**
-     * Reads a SubjectPublicKeyInfo.
+     * Validates and parses a SubjectPublicKeyInfo.
      *
-     * @param algorithm as {@link KeyFactory} names it
-     * @throws GeneralSecurityException when it is no key of that algorithm
+     * @param algorithm a {@link KeyFactory} algorithm name
+     * @throws GeneralSecurityException if the bytes are not a key of that algorithm
      */
     public static PublicKey publicKey(String algorithm, byte[] der)
             throws GeneralSecurityException {
@@ -49,7 +49,7 @@ public final class DerValidator {
         return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(der));
     }
 
-    /** @throws CertificateException for what the JDK must not see */
+    /** @throws CertificateException if the JDK could take excessive time to parse the input */
     static void requireCheap(byte[] der) throws CertificateException {
         if (der.length > MOST_BYTES
                 || !isStrict(der, 0, der.length, 0)
@@ -60,7 +60,7 @@ public final class DerValidator {
         }
     }
 
-    /** Whether elements of definite length, in its shortest form, fill the range exactly, and likewise each that has parts. */
+    /** Whether the range consists exactly of elements with minimal definite lengths, recursively. */
     private static boolean isStrict(byte[] der, int from, int to, int level) {
         int at = from;
         while (to - at >= 2 && level <= MOST_LEVELS) {
@@ -75,7 +75,8 @@ public final class DerValidator {
                 length = length << 8 | Byte.toUnsignedInt(der[at++]);
             }
             boolean hasParts = (tag & CONSTRUCTED) != 0;
-            // In parameters, the JDK reads on in a tagged element also where that says it has none.
+            // Within parameters, the JDK descends into a tagged element even if it is marked
+            // primitive.
             boolean hidesParts = !hasParts && (tag & CLASS) != 0 && level > FIELDS;
             boolean splitString = hasParts && (tag & CLASS) == 0 && tag != SEQUENCE && tag != SET;
             boolean padded = digits > 0 && length < (digits == 1 ? 0x80 : 0x100);
@@ -92,8 +93,8 @@ public final class DerValidator {
     }
 
     /**
-     * The JDK parses the values of extensions and keys, too. They hold no algorithm, but may hold indefinite lengths: each takes
-     * a byte that by chance is one of 256.
+     * Whether the indefinite-length byte occurs far more often than chance (1 in 256). The JDK also parses extension and key
+     * values, which hold no algorithms but could hide such lengths.
      */
     private static boolean mayHideIndefinites(byte[] der) {
         return text(der).chars().filter(each -> each == INDEFINITE).count()

@@ -16,14 +16,13 @@ import java.security.spec.EllipticCurve;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
 
-/** EC P-256 keys, and their encoding as one word. Needs the JDK alone. */
+/** Generates EC P-256 keys, and converts them to and from base64. Uses only the JDK. */
 public final class EcKeys {
-    /** How every public key of that curve begins (RFC 5480). */
+    /** The base64 prefix of every P-256 public key (RFC 5480). */
     private static final String P256 = "MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE";
 
     private EcKeys() {}
 
-    /** A new pair. */
     public static KeyPair generate(SecureRandom random) {
         try {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
@@ -39,7 +38,11 @@ public final class EcKeys {
         return Base64.getEncoder().encodeToString(key.getEncoded());
     }
 
-    /** Reads a public key. @throws FormatException when it is none of P-256 */
+    /**
+     * Parses a base64 public key.
+     *
+     * @throws FormatException if it is not a valid P-256 key
+     */
     public static PublicKey publicKey(String text) {
         PublicKey key;
         try {
@@ -53,7 +56,7 @@ public final class EcKeys {
         return key;
     }
 
-    /** The JDK looks only when a key is used, and would then fail whoever seals something for many. */
+    /** Checked early because the JDK checks only on use, where one bad key would fail an encryption for many recipients. */
     private static boolean isOnCurve(ECPublicKey key) {
         EllipticCurve curve = key.getParams().getCurve();
         BigInteger prime = ((ECFieldFp) curve.getField()).getP();
@@ -63,7 +66,11 @@ public final class EcKeys {
         return x.max(y).compareTo(prime) < 0 && y.pow(2).subtract(right).mod(prime).signum() == 0;
     }
 
-    /** Reads a private key. @throws FormatException when it is none */
+    /**
+     * Parses a base64 private key.
+     *
+     * @throws FormatException if it is malformed
+     */
     public static PrivateKey privateKey(String text) {
         try {
             return KeyFactory.getInstance("EC")

@@ -14,7 +14,6 @@ import java.util.List;
  * @param key the private key of {@code chain.get(0)}
  */
 public record MemberCredentials(X509Certificate root, List<X509Certificate> chain, PrivateKey key) {
-    /** Copies the chain. */
     public MemberCredentials {
         chain = List.copyOf(chain);
     }
@@ -29,7 +28,7 @@ public record MemberCredentials(X509Certificate root, List<X509Certificate> chai
         Pem.writeKey(folder.resolve("key.pem"), key);
     }
 
-    /** Names the certificate only. */
+    /** Omits the private key. */
     @Override
     public String toString() {
         return "Credentials[" + chain.get(0).getSubjectX500Principal() + "]";

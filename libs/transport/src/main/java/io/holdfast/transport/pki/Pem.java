@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * PEM files of certificates (X.509) and private keys (PKCS#8, open; {@code EncryptedKeyFile} for others). Writing is atomic and
+ * PEM files of certificates (X.509) and private keys (plain PKCS#8; {@code EncryptedKeyFile} for others). Writing is atomic and
  * durable: temporary file, fsync, rename, fsync of the folder. Key files have mode 0600 from their
  * first byte on.
  */
@@ -119,7 +119,7 @@ public final class Pem {
         return key(readBlock(file, "PRIVATE KEY"), file);
     }
 
-    /** What stands between the lines {@code BEGIN} and {@code END} of a label. */
+    /** Returns the decoded content of the first PEM block with this label. */
     public static byte[] readBlock(Path file, String label) throws IOException {
         String text = TextFiles.decode(bytesOf(file));
         String begin = "-----BEGIN " + label + "-----";
@@ -135,7 +135,7 @@ public final class Pem {
         }
     }
 
-    /** A private key of its PKCS#8 form. */
+    /** Parses a PKCS#8 private key. {@code file} is used only in error messages. */
     public static PrivateKey key(byte[] pkcs8, Path file) throws IOException {
         PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(pkcs8);
         for (String algorithm : KEY_ALGORITHMS) {
@@ -170,7 +170,7 @@ public final class Pem {
         }
     }
 
-    /** The text of a block. */
+    /** Encodes bytes as a PEM block. */
     public static String block(String label, byte[] der) {
         return "-----BEGIN "
                 + label
@@ -215,7 +215,7 @@ public final class Pem {
             }
             channel.force(true);
         }
-        Files.setPosixFilePermissions(temporary, mode); // whatever the umask took away
+        Files.setPosixFilePermissions(temporary, mode); // overrides the umask
         Files.move(temporary, absolute, StandardCopyOption.ATOMIC_MOVE);
         DurableFile.syncFolder(folder);
     }

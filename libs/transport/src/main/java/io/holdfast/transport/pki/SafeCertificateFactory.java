@@ -36,7 +36,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         this.jdk = jdk;
     }
 
-    /** From now on every new {@link CertificateFactory} of this process is this one. Idempotent. */
+    /** Makes this the process's default X.509 {@link CertificateFactory}. Idempotent. */
     public static void install() {
         try {
             Security.insertProviderAt(
@@ -80,7 +80,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         return all;
     }
 
-    /** The next element of DER, or block of PEM, as the JDK may see it; null when there is none. */
+    /** Reads and validates the next DER element or PEM block, and returns its DER; null at the end of the input. */
     private static @Nullable InputStream next(InputStream in) throws CertificateException {
         try {
             int first = in.read();
@@ -107,7 +107,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         }
     }
 
-    /** Reads until the text ends with a mark. @return false when the stream ends before */
+    /** Appends input to {@code text} until it ends with {@code mark}. Returns false if the stream ends first. */
     private static boolean readThrough(String mark, InputStream in, StringBuilder text)
             throws IOException {
         for (int next = in.read(); next >= 0; next = in.read()) {
@@ -118,7 +118,7 @@ public final class SafeCertificateFactory extends CertificateFactorySpi {
         return false;
     }
 
-    /** The element whose tag was just read. */
+    /** Reads and validates the SEQUENCE whose tag was just consumed. */
     private static InputStream sequence(InputStream in) throws IOException, CertificateException {
         int first = in.read();
         if (first < 0 || first == 0x80 || first > 0x82) {

@@ -34,13 +34,13 @@ import java.util.List;
  * reasons are single lines, for logs and reports.
  */
 final class BoundedMessageParser implements ClientInterceptor {
-    /** Room for the header of a piece, or for the longest path in a listing. */
+    /** Large enough for a piece header, or for the longest path in a listing. */
     static final int MAX_BYTES = (1 << 20) + (64 << 10);
 
-    /** Several times what the longest lists of an order or an outcome have. */
+    /** Several times the length of the longest lists in an order or outcome. */
     static final int MAX_VALUES = 10_000;
 
-    /** The same service, for requests of agents. */
+    /** Returns the service with bounded parsing of all requests. For services that agents call. */
     static ServerServiceDefinition requests(ServerServiceDefinition service) {
         ServiceDescriptor.Builder descriptor =
                 ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
@@ -65,7 +65,7 @@ final class BoundedMessageParser implements ClientInterceptor {
                 method.getServerCallHandler());
     }
 
-    /** For answers of agents. */
+    /** Applies the bounds to an agent's responses. */
     @Override
     public <A, B> ClientCall<A, B> interceptCall(
             MethodDescriptor<A, B> method, CallOptions options, Channel next) {
@@ -90,7 +90,7 @@ final class BoundedMessageParser implements ClientInterceptor {
         };
     }
 
-    @SuppressWarnings("unchecked") // a message's parser makes such messages
+    @SuppressWarnings("unchecked") // the prototype's parser returns its own type
     private static <T> Marshaller<T> bounded(Marshaller<T> all) {
         return all instanceof PrototypeMarshaller<T> typed
                         && typed.getMessagePrototype() instanceof Message prototype
@@ -102,10 +102,10 @@ final class BoundedMessageParser implements ClientInterceptor {
     }
 
     /**
-     * Counts the values of a message and of those in it, and keeps none. No message of ours contains its own type.
+     * Counts the values in a message and its nested messages without retaining them. Recursion is bounded, since no Holdfast
+     * message contains its own type.
      *
-     * @param before how many were counted so far
-     * @return how many with these
+     * @return {@code countSoFar} plus this message's values
      */
     private static int count(CodedInputStream in, Descriptor type, int before) throws IOException {
         int values = before;
@@ -121,7 +121,7 @@ final class BoundedMessageParser implements ClientInterceptor {
             } else {
                 int from = in.getTotalBytesRead();
                 in.skipField(tag);
-                // In a list of numbers, each byte may be one.
+                // In a packed field, each byte may be a value.
                 values += field != null && field.isPackable() ? in.getTotalBytesRead() - from : 1;
             }
             if (values > MAX_VALUES) {

@@ -31,7 +31,7 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
     private final ProtocolNegotiator tls;
     private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met;
 
-    /** @param met notified of each new connection, before its handshake */
+    /** @param onConnect called for each new connection, before its handshake */
     private BoundedTlsNegotiator(
             ProtocolNegotiator tls,
             BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> met) {
@@ -39,21 +39,22 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         this.met = met;
     }
 
-    /** Of each agent, on all ports of this process. */
+    /** Each agent's memory use, across all ports of this process. */
     private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> OF_AGENTS =
             new ConcurrentHashMap<>();
 
-    /** Connections of one channel to an agent: the one in use, and older ones on which calls go on. */
+    /** The limit per channel: the current connection plus older ones that still have calls. */
     static final int MOST_TO_AGENT = 16;
 
-    /** In which a peer that may call nothing gets to know why, in seconds. */
+    /** How long a rejected peer stays connected so that it can read the reason. Also the interval of revocation checks. */
     private static final long REFUSAL_SECONDS = 5;
 
     /**
-     * Of a server: {@link ConnectionLimiter} counts each peer's connections, {@link InboundBufferLimiter} the memory that agents take.
+     * Returns a server's negotiator. {@link ConnectionLimiter} limits each peer's connections, and {@link InboundBufferLimiter}
+     * the memory used for agents.
      *
-     * @param judge refuses peers whose certificates have ended or are revoked: they are told so, and cut
-     * @param roles that may call something there; other peers are cut likewise
+     * @param peerCheck rejects expired and revoked certificates; such peers get an error and are then disconnected
+     * @param roles the roles that may call some service of this server; other peers are rejected likewise
      */
     static BoundedTlsNegotiator ofServer(SslContext context, PeerCheck judge, Set<String> roles) {
         return new BoundedTlsNegotiator(
@@ -91,25 +92,25 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                 });
     }
 
-    /** Closes it at once. {@code channel.close()} asks HTTP/2, which waits for open streams. */
+    /** Closes a connection immediately. {@code channel.close()} goes through HTTP/2, which waits for open streams. */
     static void cut(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();
     }
 
-    /** Who may stay. */
+    /** Decides which peers may stay connected. */
     interface PeerCheck {
         /** Whether this peer may call anything now. */
         boolean lets(SSLSession session);
 
-        /** Whether a peer that was let in has been revoked since. */
+        /** Whether an admitted peer has since been revoked. */
         boolean isRevoked(SSLSession session);
 
-        /** Rises whenever more is revoked. */
+        /** Returns a counter that increases with each new revocation. */
         long version();
     }
 
-    /** Who calls nothing is judged by no call: a revoked peer could go on sending what costs us time. */
+    /** Checks periodically for revocation. Per-call checks miss a peer that makes no calls but keeps sending costly frames. */
     private static void cutWhenRevoked(Channel channel, SSLSession session, PeerCheck judge) {
         long[] judged = {judge.version()};
         ScheduledFuture<?> looks =
@@ -144,10 +145,10 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
     }
 
     /**
-     * Of a node that calls an agent: {@link InboundBufferLimiter} counts what that answers, {@link Http2StreamLimiter} its streams:
-     * it may push some of its own for as long as it has not acknowledged that we want none.
+     * Returns the negotiator with which a node calls an agent. {@link InboundBufferLimiter} limits the responses, and {@link
+     * Http2StreamLimiter} the streams, which the agent can push until it acknowledges that push is disabled.
      *
-     * @param agent for the log
+     * @param agent the agent's name in log messages
      */
     static BoundedTlsNegotiator toAgent(String agent, SslContext context) {
         InboundBufferLimiter.PeerUsage kept = new InboundBufferLimiter.PeerUsage();
@@ -163,7 +164,10 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
                                 }));
     }
 
-    /** gRPC connects anew when it is sent away, and leaves it to the peer to close the old connection. */
+    /**
+     * Closes the oldest connection beyond the limit. After a GOAWAY, gRPC reconnects and leaves the old one for the peer to
+     * close.
+     */
     private static void makeRoom(String agent, Queue<Channel> open, Channel newest) {
         open.add(newest);
         var _ = newest.closeFuture().addListener(_ -> open.remove(newest));

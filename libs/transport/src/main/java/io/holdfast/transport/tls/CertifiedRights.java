@@ -19,7 +19,7 @@ public final class CertifiedRights {
 
     private CertifiedRights() {}
 
-    /** The URI that says so; empty for an administrator. */
+    /** Encodes rights as a URI; empty for an administrator. */
     public static Optional<String> uri(Rights rights) {
         return rights.isAdministrator()
                 ? Optional.empty()
@@ -28,9 +28,9 @@ public final class CertifiedRights {
     }
 
     /**
-     * What a certificate says. It counts once its chain is verified, and only of an operator.
+     * Returns the rights in a certificate. Meaningful only for an operator whose chain has been verified.
      *
-     * @throws CertificateException when it says what is not understood
+     * @throws CertificateException if the rights are malformed or unknown
      */
     public static Rights of(X509Certificate certificate) throws CertificateException {
         List<String> uris = PeerIdentity.uris(certificate, SCHEME);
@@ -50,7 +50,7 @@ public final class CertifiedRights {
         }
     }
 
-    /** The same, of a certificate that is one's own or was verified; none at all where they are not understood. */
+    /** Like {@link #of}, but returns no rights instead of throwing. For this process's own or an already verified certificate. */
     public static Rights orNone(X509Certificate certificate) {
         try {
             return of(certificate);

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches one lazily created gRPC channel per endpoint and expected peer identity. Thread-safe.
  *
- * <p>A cluster may have more clients than a node should keep channels for. Each {@value #PER_TURN} new channels are a turn.
- * When a turn ends, the channels to agents go that have no connection, and that nobody has asked for in this turn.
+ * <p>A cluster may have more clients than a node should keep channels for. Every {@value #PER_TURN} new channels end a
+ * generation, which evicts the idle agent channels that were not requested during it.
  */
 public final class ChannelCache implements AutoCloseable {
-    /** The bound on channels, which counts when so many are in use at once. */
+    /** A hard limit, reached only if this many channels are in use at once. */
     private static final int MAX_CHANNELS = 32_768;
 
     private static final int PER_TURN = 1024;
 
-    /** @param revoked until when the certificates of its peer were revoked when it was made */
+    /** @param revokedUntil the peer's revocation time when the channel was created */
     private record Key(
             Endpoint endpoint,
             Set<String> roles,
@@ -34,7 +34,7 @@ public final class ChannelCache implements AutoCloseable {
             Optional<PublicKey> twin,
             Optional<Instant> revoked) {}
 
-    /** @param turn in which it was last asked for */
+    /** @param generation when the channel was last requested */
     private record Kept(ManagedChannel channel, long turn) {}
 
     private final TlsMaterial tls;
@@ -42,33 +42,33 @@ public final class ChannelCache implements AutoCloseable {
     private final Map<Key, Kept> channels = new ConcurrentHashMap<>();
     private final AtomicLong made = new AtomicLong();
 
-    /** A cache of channels with this identity, which alarms nobody. */
+    /** Creates a cache that raises no alarms. */
     public ChannelCache(TlsMaterial tls) {
         this(tls, (_, _, _) -> {});
     }
 
-    /** @param alarms notified when somebody else answers than was meant */
+    /** @param alarms notified when a peer other than the expected one responds */
     public ChannelCache(TlsMaterial tls, SecurityAlarmSink alarms) {
         this.tls = tls;
         this.alarms = alarms;
     }
 
     /**
-     * A channel to one peer: whoever else answers there is refused. It belongs to this cache.
+     * Returns a channel that accepts only the peer with this role and id. The cache owns the channel.
      *
-     * @throws IllegalStateException when the bound is reached
+     * @throws IllegalStateException if the channel limit is reached
      */
     public ManagedChannel channel(Endpoint endpoint, String role, String id) {
         return channel(endpoint, role, id, Optional.empty());
     }
 
-    /** The same, where the one of that name who has the key {@code twin} is refused, too. */
+    /** Returns a channel to the peer with this role and id, unless its key is {@code excludedKey}. */
     public ManagedChannel channel(
             Endpoint endpoint, String role, String id, Optional<PublicKey> twin) {
         return channel(new Key(endpoint, Set.of(role), id, twin, revoked(Set.of(role), id)));
     }
 
-    /** A channel to any peer of these roles: for whoever cannot know which it is. */
+    /** Returns a channel that accepts any peer with one of these roles, for callers that do not know its id. */
     public ManagedChannel channel(Endpoint endpoint, Set<String> expectedRoles) {
         return channel(
                 new Key(
@@ -103,7 +103,7 @@ public final class ChannelCache implements AutoCloseable {
         }
     }
 
-    /** Only a channel to an agent goes: callers ask for that anew with each call, and may keep the others. */
+    /** Evicts only agent channels: callers request those for each call, but may hold on to the others. */
     private @Nullable Kept unlessUnused(Key key, Kept kept) {
         if (key.roles().contains(PeerIdentity.AGENT)
                 && kept.turn() < turn() - 1
@@ -126,7 +126,7 @@ public final class ChannelCache implements AutoCloseable {
                         alarms);
     }
 
-    /** Cuts and forgets the channels to an endpoint whose last attempt to connect has failed. */
+    /** Closes and evicts the channels to an endpoint whose last connection attempt failed. */
     public void forgetFailed(Endpoint endpoint) {
         channels.forEach((key, kept) -> {
             if (key.endpoint().equals(endpoint)
@@ -137,14 +137,14 @@ public final class ChannelCache implements AutoCloseable {
         });
     }
 
-    /** Cuts and forgets the channels to an endpoint, so that the next call connects anew. */
+    /** Closes and evicts the channels to an endpoint, so that the next call reconnects. */
     public void forget(Endpoint endpoint) {
         cut(key -> key.endpoint().equals(endpoint));
     }
 
     /**
-     * Cuts the channels to agents that were revoked since, with their calls. By itself a call finds that out with its next message
-     * only, and an attacker need not send one. Looks at each channel.
+     * Scans all channels, and closes those to newly revoked agents. A call would otherwise notice a revocation only at its next
+     * message, which an attacker need not send.
      */
     public void cutRevoked() {
         cut(key -> !key.revoked().equals(revoked(key.roles(), key.id())));
@@ -167,7 +167,7 @@ public final class ChannelCache implements AutoCloseable {
                 });
     }
 
-    /** Cuts all channels. Later calls get new ones. */
+    /** Closes all channels. Later calls create new ones. */
     @Override
     public void close() {
         channels.values().forEach(kept -> kept.channel().shutdownNow());

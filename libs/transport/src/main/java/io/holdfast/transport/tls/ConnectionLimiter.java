@@ -39,7 +39,7 @@ public final class ConnectionLimiter implements AutoCloseable {
     private static final long HEAP_BYTES_EACH = 64 << 10;
     private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(GrpcTls.HANDSHAKE_SECONDS);
 
-    /** These act for many, so they may reconnect at any rate. */
+    /** These roles act for many clients, so their reconnection rate is not limited. */
     private static final Set<String> SERVERS =
             Set.of(PeerIdentity.NODE, PeerIdentity.STORAGE, PeerIdentity.PORTAL);
 
@@ -61,7 +61,7 @@ public final class ConnectionLimiter implements AutoCloseable {
     private final int maxPending;
     private final LongSupplier nanoClock;
 
-    /** Oldest first. */
+    /** The unauthenticated connections, oldest first. */
     private final SequencedSet<Connection> pending = new LinkedHashSet<>();
 
     private final Map<String, Integer> pendingByAddress = new HashMap<>();
@@ -92,10 +92,10 @@ public final class ConnectionLimiter implements AutoCloseable {
     }
 
     /**
-     * Decides on a new connection.
+     * Admits or refuses a new connection.
      *
-     * @param evict closes it, should it have to make room for another; must not block
-     * @return null when it is refused: close it unread
+     * @param evict closes the connection if it must give way to another; must not block
+     * @return null if refused, in which case the caller closes the connection without reading
      */
     public synchronized @Nullable Connection accept(SocketAddress remote, Runnable evict) {
         String address =
@@ -128,8 +128,8 @@ public final class ConnectionLimiter implements AutoCloseable {
     }
 
     /**
-     * Evicts a pending connection that has had its time, or else the oldest of the address that has most. Equals do not evict
-     * each other: in a crowd, no handshake would live to its end.
+     * Evicts a pending connection that has timed out, or else the oldest from the address with the most. Addresses with similar
+     * counts do not evict each other, or no handshake would complete under load.
      */
     private boolean evictFor(String address) {
         Connection victim = pending.getFirst();
@@ -144,7 +144,7 @@ public final class ConnectionLimiter implements AutoCloseable {
                             .filter(each -> each.address.equals(largest))
                             .findFirst()
                             .orElseThrow();
-            handshakes.refund(largest, 1); // it has not failed
+            handshakes.refund(largest, 1); // an eviction is not a failed handshake
         } else {
             handshakes.failed(victim.address, victim.peer);
         }
@@ -181,18 +181,18 @@ public final class ConnectionLimiter implements AutoCloseable {
             this.evict = evict;
         }
 
-        /** The peer has shown a certificate that is good here. @return false when the connection is to be closed */
+        /** Records that the peer presented a valid certificate. Returns false if the connection must be closed. */
         public boolean authenticate(PeerIdentity who) {
             return authenticate(
                     who, who.role().equals(PeerIdentity.AGENT) ? MAX_PER_AGENT : MAX_PER_MEMBER);
         }
 
-        /** The same, where a peer may have {@code max} connections. */
+        /** Like {@link #authenticate(PeerIdentity)}, with a custom limit on the peer's connections. */
         public boolean authenticate(PeerIdentity who, int max) {
             return authenticate(who.uri(), max, SERVERS.contains(who.role()));
         }
 
-        /** The same for a session or an invitation. Only the first success counts. */
+        /** Records authentication by a session or an invitation. Only the first success counts. */
         public boolean authenticate(String who, int max) {
             return authenticate(who, max, false);
         }
@@ -210,7 +210,7 @@ public final class ConnectionLimiter implements AutoCloseable {
                 var _ = leavePending();
                 authenticated = true;
                 openByPeer.merge(who, 1, Integer::sum);
-                // Without a bucket of the peer's own, one stolen certificate would lift the limit.
+                // Charge the peer's own bucket, or one stolen certificate would bypass the limit.
                 if (server || handshakes.tryAcquire("peer " + who)) {
                     handshakes.refund(address, tokens);
                 } else {
@@ -220,7 +220,6 @@ public final class ConnectionLimiter implements AutoCloseable {
             }
         }
 
-        /** Whether {@code authenticate} has succeeded. */
         public boolean isAuthenticated() {
             return authenticated;
         }
@@ -232,7 +231,7 @@ public final class ConnectionLimiter implements AutoCloseable {
             }
         }
 
-        /** The peer may do nothing here. The connection stays pending; a flood of such is reported with this name. */
+        /** Records that the peer is unauthorized. The connection stays pending, and a flood of them is reported under this name. */
         public void reject(PeerIdentity who) {
             synchronized (ConnectionLimiter.this) {
                 peer = who.uri();
@@ -249,7 +248,7 @@ public final class ConnectionLimiter implements AutoCloseable {
             }
         }
 
-        /** False for a pending connection whose address is deep in debt by {@link #chargeCpu}; that is reported as a flood. */
+        /** Returns false, and reports a flood, if the connection is pending and {@link #chargeCpu} has overdrawn its address. */
         public boolean mayRead() {
             if (authenticated || !handshakes.isOverdrawn(address)) {
                 return true;
@@ -258,7 +257,7 @@ public final class ConnectionLimiter implements AutoCloseable {
             return false;
         }
 
-        /** Names the address and the peer in {@code status}. */
+        /** Reports this address and peer as the source of a flood, which {@code status} shows. */
         public void reportFlood() {
             synchronized (ConnectionLimiter.this) {
                 handshakes.report(address, peer);

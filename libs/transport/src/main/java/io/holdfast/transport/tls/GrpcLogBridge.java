@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class GrpcLogBridge extends Handler {
     private static final org.slf4j.Logger log = LoggerFactory.getLogger(GrpcLogBridge.class);
 
-    /** gRPC's, and that of Ratis' own copy. Held, because the JDK forgets loggers that nobody holds. */
+    /** The loggers of gRPC and of Ratis's shaded copy. Strongly referenced, since the JDK discards unreferenced loggers. */
     private static final List<Logger> LOGGERS =
             List.of(
                     Logger.getLogger("io.grpc"),
@@ -27,7 +27,7 @@ final class GrpcLogBridge extends Handler {
         this.lines = lines;
     }
 
-    /** Takes the place of the handler that writes everything to the standard error. */
+    /** Replaces the default handler, which writes everything to standard error. */
     static void install() {
         GrpcLogBridge handler = new GrpcLogBridge(new RefusalLogger(log, System::nanoTime)::tell);
         for (Logger logger : LOGGERS) {

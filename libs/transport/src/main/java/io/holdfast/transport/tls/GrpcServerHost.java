@@ -27,7 +27,6 @@ public final class GrpcServerHost implements AutoCloseable {
         this.server = server;
     }
 
-    /** A host with this identity. */
     public static Builder builder(TlsMaterial tls) {
         return new Builder(tls);
     }
@@ -56,24 +55,28 @@ public final class GrpcServerHost implements AutoCloseable {
             return this;
         }
 
-        /** Listens here; port 0 takes a free one. */
+        /** Adds a listen address. Port 0 picks a free port. */
         public Builder listen(InetSocketAddress address) {
             addresses.add(address);
             return this;
         }
 
-        /** Serves this to peers of any role but {@code rehearsal}. */
+        /** Adds a service for peers of any role except {@code rehearsal}. */
         public Builder service(BindableService service) {
             return service(service, GrpcTls.ANY_ROLE);
         }
 
-        /** Serves this to peers of these roles. */
+        /** Adds a service for peers with one of these roles. */
         public Builder service(BindableService service, Set<String> roles) {
             services.put(service, Set.copyOf(roles));
             return this;
         }
 
-        /** Listens. @throws IOException with the addresses, when one of them is taken or not here */
+        /**
+         * Starts the server.
+         *
+         * @throws IOException if an address is in use or not local
+         */
         public GrpcServerHost start() throws IOException {
             if (addresses.isEmpty()) {
                 throw new IllegalStateException("A server needs an address to listen at");
@@ -101,7 +104,7 @@ public final class GrpcServerHost implements AutoCloseable {
         return server.getPort();
     }
 
-    /** Stops accepting, waits up to two seconds for running calls, then cuts them. */
+    /** Stops accepting calls, waits up to two seconds for running ones, then aborts them. */
     @Override
     public void close() {
         server.shutdown();
@@ -115,7 +118,7 @@ public final class GrpcServerHost implements AutoCloseable {
         }
     }
 
-    /** Cuts everything at once. */
+    /** Aborts all calls and connections immediately. */
     public void abort() {
         server.shutdownNow();
     }

@@ -65,19 +65,18 @@ import org.slf4j.LoggerFactory;
  * MiB; a node notices a silent peer within 15 s, an agent within 30 s, and a server within 50 s.
  */
 public final class GrpcTls {
-    /** In which a client must have shaken hands, or it is cut. */
     public static final long HANDSHAKE_SECONDS = 10;
 
     /**
-     * Window of a stream, in bytes. Only to and from a storage does gRPC's estimator grow it: it answers every message with a
-     * ping, which wakes both ends once more.
+     * The flow-control window of a stream. Only storage connections let gRPC's estimator grow it, since the estimator follows
+     * every message with a ping that wakes both ends.
      */
     private static final int WINDOW_BYTES = 4 << 20;
 
-    /** After so much silence a caller pings, while it has a call open. */
+    /** The idle time after which a client pings, while it has a call open. */
     private static final long KEEPALIVE_SECONDS = 10;
 
-    /** The same of a server, whatever is open: it only has to get back what a vanished caller holds. */
+    /** The idle time after which a server pings, even without calls. It only needs to free a vanished client's resources. */
     private static final long SERVER_KEEPALIVE_SECONDS = 30;
 
     private static final long KEEPALIVE_TIMEOUT_SECONDS = 5;
@@ -95,19 +94,18 @@ public final class GrpcTls {
 
     private static final int MAX_CALLS_PER_CONNECTION = 1024;
 
-    /** Calls that a peer may cancel on one connection in {@link #RESET_SECONDS}, or it is cut. */
+    /** A peer that cancels more calls than this on one connection within {@link #RESET_WINDOW_SECONDS} is disconnected. */
     public static final int MAX_RESETS = 1000;
 
-    /** See {@link #MAX_RESETS}. */
     public static final int RESET_SECONDS = 10;
 
-    /** Headers of a call, in bytes: nobody here sends more than some hundred. */
+    /** The limit on a call's headers. Legitimate calls use a few hundred bytes. */
     public static final int MAX_HEADER_BYTES = 8 << 10;
 
-    /** Of one message of a handshake, the lowest bound that BoringSSL takes. Parsing can take memory by the square of it. */
+    /** The lowest limit that BoringSSL accepts. Parsing a handshake message can take memory quadratic in its size. */
     public static final int MAX_HANDSHAKE_MESSAGE_BYTES = 16 << 10;
 
-    /** Nobody compresses messages: chunks are compressed already, and 8 KiB from outside would become 8 MiB. */
+    /** Disables compression: chunks are already compressed, and 8 KiB from an attacker could expand to 8 MiB. */
     private static final DecompressorRegistry UNCOMPRESSED =
             DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false);
 
@@ -116,7 +114,7 @@ public final class GrpcTls {
     /** X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY, which becomes the alert unknown_ca. */
     private static final int ISSUER_UNKNOWN = 20;
 
-    /** Whom a service takes when nothing else is said: everybody but the rehearsal sandbox. */
+    /** The default roles of a service: all except the rehearsal sandbox. */
     static final Set<String> ANY_ROLE =
             Set.of(
                     PeerIdentity.NODE,
@@ -131,7 +129,7 @@ public final class GrpcTls {
 
     private GrpcTls() {}
 
-    /** A server, not started: each service for its roles. Handlers run on virtual threads and may block. */
+    /** Builds an unstarted server that restricts each service to its roles. Handlers run on virtual threads and may block. */
     static Server server(
             List<InetSocketAddress> addresses,
             TlsMaterial tls,
@@ -220,12 +218,11 @@ public final class GrpcTls {
     }
 
     /**
-     * A channel to an endpoint whose peer must be of the same cluster and in one of {@code
-     * expectedRoles}. It connects at the first call; calls made while there is no connection fail at
-     * once as Unavailable and make it try again, at most four times a second. Where nothing was called for
-     * {@value #IDLE_SECONDS} s, or {@value #AGENT_IDLE_SECONDS} s to an agent, it lets go of the peer, and does not try to reach a lost one. Shut it down
-     * after use. It connects anew for the next call when the own certificate was renewed or a peer's may
-     * have been revoked.
+     * Returns a channel to a peer of this cluster with one of {@code expectedRoles}. The caller must shut it down.
+     *
+     * <p>It connects on the first call. While the peer is unreachable, calls fail at once as Unavailable and trigger a
+     * reconnect, at most four times a second. It goes idle after {@value #IDLE_SECONDS} s without calls ({@value
+     * #AGENT_IDLE_SECONDS} s for an agent), and reconnects on the next call after a certificate renewal or any revocation.
      */
     public static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, Set<String> expectedRoles) {
@@ -233,16 +230,16 @@ public final class GrpcTls {
     }
 
     /**
-     * The same, for a peer of this role and id alone.
+     * Returns a channel that accepts only the peer with this role and id.
      *
-     * @param alarms notified when somebody else answers there
+     * @param alarms notified when a different peer responds
      */
     public static ManagedChannel channel(
             Endpoint endpoint, TlsMaterial tls, String role, String id, SecurityAlarmSink alarms) {
         return channel(endpoint, tls, role, id, Optional.empty(), alarms);
     }
 
-    /** The same, and not for the one of that name who has the key {@code twin}. */
+    /** Returns a channel to the peer with this role and id, unless its key is {@code excludedKey}. */
     public static ManagedChannel channel(
             Endpoint endpoint,
             TlsMaterial tls,
@@ -257,10 +254,7 @@ public final class GrpcTls {
                 Set.of(role));
     }
 
-    /**
-     * The same to a peer that must have this key, whatever its certificate says: for whoever renews a
-     * certificate that has ended.
-     */
+    /** Returns a channel to the agent with this key, regardless of its certificate. Used to renew an expired certificate. */
     public static ManagedChannel channel(Endpoint endpoint, TlsMaterial tls, PublicKey expected) {
         return channel(endpoint, tls, tls.trustManager(expected), Set.of(PeerIdentity.AGENT));
     }
@@ -313,7 +307,7 @@ public final class GrpcTls {
                                         : KEEPALIVE_TIMEOUT_SECONDS,
                                 TimeUnit.SECONDS)
                         .idleTimeout(agent ? AGENT_IDLE_SECONDS : IDLE_SECONDS, TimeUnit.SECONDS)
-                        .disableRetry() // a retry is the caller's, with the same operation id
+                        .disableRetry() // callers retry, with the same operation id
                         .intercept(
                                 agent
                                         ? List.of(
@@ -326,7 +320,7 @@ public final class GrpcTls {
         return channel;
     }
 
-    /** gRPC's own answer repeats the name, which may be as long as all headers. */
+    /** Replaces gRPC's error for unknown methods, which echoes a name that can be as long as the header limit. */
     private static final class UnknownMethods extends HandlerRegistry {
         private static final ServerMethodDefinition<InputStream, InputStream> UNKNOWN =
                 ServerMethodDefinition.create(
@@ -350,7 +344,7 @@ public final class GrpcTls {
         }
     }
 
-    /** Messages that nobody reads. */
+    /** A pass-through marshaller for messages that are never read. */
     private static final class Bytes implements MethodDescriptor.Marshaller<InputStream> {
         @Override
         public InputStream stream(InputStream message) {
@@ -363,7 +357,7 @@ public final class GrpcTls {
         }
     }
 
-    /** With BoringSSL, only this type decides which alert the peer gets to see. */
+    /** Wraps a rejection so that the peer gets the alert unknown_ca. BoringSSL chooses the alert by the exception's type. */
     private static CertificateException unknownAuthority(CertificateException refusal) {
         if (!OpenSsl.isAvailable()) {
             return refusal;
@@ -374,7 +368,7 @@ public final class GrpcTls {
         return unknown;
     }
 
-    /** A resumed session would not look at the server's certificate again, which may be revoked. */
+    /** Prevents session resumption, which would skip the check of a possibly revoked server certificate. */
     private static SslContext withoutResumption(SslContext client) {
         if (client.sessionContext() instanceof OpenSslSessionContext sessions) {
             sessions.setSessionCacheEnabled(false);
@@ -399,9 +393,8 @@ public final class GrpcTls {
     }
 
     /**
-     * Cuts gRPC's growing pause between attempts short (it grows to two minutes): after a disaster the
-     * peer is back long before that. Leaves a connection whose handshake is out of date; a long call to a
-     * peer that is revoked ends with the next message.
+     * Resets gRPC's reconnect backoff, which grows to two minutes, so that a recovered peer is reached quickly. Also reconnects
+     * after a renewal or revocation, and ends a long call to a revoked peer at its next message.
      */
     private static final class Reconnecting implements ClientInterceptor {
         private final AtomicReference<@Nullable ManagedChannel> channel = new AtomicReference<>();
@@ -433,7 +426,8 @@ public final class GrpcTls {
                     next.newCall(method, options)) {
                 private final AtomicLong judged = new AtomicLong(newest);
 
-                // False when the peer was revoked since the last message: that ends the call.
+                // Cancels the call and returns false if the peer was revoked since the last
+                // message.
                 private boolean mayGoOn() {
                     long now = tls.version();
                     if (judged.getAndSet(now) != now) {

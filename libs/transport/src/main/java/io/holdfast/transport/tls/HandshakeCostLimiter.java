@@ -17,8 +17,8 @@ public final class HandshakeCostLimiter {
     private static final int MIN_READ_BYTES = 128;
 
     /**
-     * Twice what a dialled agent needs. It names the issuers that it trusts, and parsing a name can take memory by the square
-     * of its length. A caller has no such hard limit, since its first calls may arrive with the end of its handshake.
+     * Twice what a dialled agent needs. Its handshake lists trusted issuers, and parsing a name can take memory quadratic in
+     * its length. Inbound peers get no such hard limit, since their first calls may arrive with the end of the handshake.
      */
     private static final int MAX_DIALLED_BYTES = 8 << 10;
 
@@ -27,7 +27,7 @@ public final class HandshakeCostLimiter {
     private final ConnectionLimiter.@Nullable Connection accepted;
     private long counted;
 
-    /** @param accepted null for a connection that this process has dialled to an agent */
+    /** @param inbound null for a connection that this process has dialled to an agent */
     public HandshakeCostLimiter(ConnectionLimiter.@Nullable Connection accepted) {
         this.accepted = accepted;
     }

@@ -47,7 +47,7 @@ public final class HandshakeLimiter {
     /**
      * An address that floods a port, as {@code status} reports it.
      *
-     * @param who the URI of the peer's certificate or the name of a person; empty when unknown
+     * @param who the URI of the peer's certificate, or a user name; empty if unknown
      */
     public record Flood(int port, String from, String who) {
         private static final int MAX_TEXT = 200;
@@ -62,7 +62,7 @@ public final class HandshakeLimiter {
     private final class Attempts {
         final Bucket tokens = TokenBucketFactory.full(BURST, REFILL, nanoClock);
 
-        /** Since it was last full. */
+        /** The failures since the bucket was last full. */
         int failures;
 
         String lastFailedPeer = "";
@@ -93,7 +93,7 @@ public final class HandshakeLimiter {
         if (bucket.tokens.tryConsume(1)) {
             return true;
         }
-        // Handshakes in progress empty a bucket, too, but a crowd is no flood.
+        // Handshakes in progress also drain the bucket, so only failures indicate a flood.
         if (bucket.failures >= BURST) {
             report(key, bucket.lastFailedPeer);
         }

@@ -21,7 +21,7 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
     private boolean begun;
     private boolean finished;
 
-    /** @param shaken answers what is to stand behind TLS from now on, or null */
+    /** @param onHandshake called after the handshake; returns a handler to install after TLS, or null */
     HandshakeMeteringHandler(
             HandshakeCostLimiter handshake, Function<SSLSession, @Nullable ChannelHandler> shaken) {
         this.handshake = handshake;
@@ -37,7 +37,7 @@ final class HandshakeMeteringHandler extends ChannelInboundHandlerAdapter {
         int more = ((ByteBuf) bytes).readableBytes();
         if (!handshake.read(more, () -> context.fireChannelRead(bytes))) {
             ((ByteBuf) bytes).release();
-            // A rejected peer is cut on a timer, so that it can still read why.
+            // A rejected peer is disconnected by a timer instead, so that it can read the reason.
             if (!finished) {
                 var _ = context.close();
             }

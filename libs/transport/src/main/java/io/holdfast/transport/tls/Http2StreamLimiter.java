@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * closes it too, so a peer that leaves too many open is disconnected.
  */
 final class Http2StreamLimiter extends Http2ConnectionAdapter {
-    /** On all ports of a process; an agent's calls are far fewer, see {@link PeerAuthInterceptor#AGENT_CALLS}. */
+    /** The limit per agent across all ports. Far above {@link PeerAuthInterceptor#AGENT_CALLS}. */
     static final int MOST = 512;
 
     private static final RefusalLogger COMPLAINTS =
@@ -21,7 +21,7 @@ final class Http2StreamLimiter extends Http2ConnectionAdapter {
     private final Channel channel;
     private boolean over;
 
-    /** @param peer for the log */
+    /** @param peer the peer's name in log messages */
     Http2StreamLimiter(String peer, InboundBufferLimiter.PeerUsage kept, Channel channel) {
         this.peer = peer;
         this.kept = kept;

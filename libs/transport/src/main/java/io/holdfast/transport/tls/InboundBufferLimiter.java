@@ -51,27 +51,27 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     private static final int SETTINGS = 4;
     private static final int PADDED = 8;
 
-    /** A number of 16 bits, and its value of 32. */
+    /** A 16-bit identifier and a 32-bit value. */
     private static final int SETTING_BYTES = 6;
 
-    /** In one frame. HTTP/2 has six; Netty keeps others in a map that is slow for numbers which a peer can choose. */
+    /** HTTP/2 defines six settings. Netty stores others in a map that a peer can slow down by choosing identifiers. */
     static final int MOST_SETTINGS = 16;
 
     private static final int HEADER_TABLE_SIZE = 1;
 
-    /** What a side has that says nothing. Of less is made use at once, of more nobody need make any. */
+    /** The HTTP/2 default. Capping is safe: an encoder must honour a smaller table size, but need not use a larger one. */
     private static final int MOST_HEADER_TABLE_BYTES = 4096;
 
     /** HTTP/2 refuses longer frames when it sees their header. */
     private static final int MAX_FRAME_BYTES = 16 << 10;
 
-    /** Frames without a message that a peer may send at once, beside one for each frame or KiB that it gets. */
+    /** The burst allowance of frames without message data. A peer earns one more for each frame or KiB sent to it. */
     static final int MOST_IDLE_FRAMES = 2_000;
 
-    /** How many of them it may send again in a second. */
+    /** The rate at which the control frame allowance refills. */
     private static final int IDLE_FRAMES_A_SECOND = 200;
 
-    /** What a stream takes beside its messages, with the longest headers. */
+    /** A stream's memory use apart from its messages, assuming the largest headers. */
     private static final int STREAM_BYTES = 2 * GrpcTls.MAX_HEADER_BYTES;
 
     private final String peer;
@@ -85,7 +85,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     private byte[] header = new byte[HEADER_BYTES];
     private int headerRead;
 
-    /** Bytes that pass as they come: of the preface, or of a frame that is not DATA. */
+    /** The bytes still to forward unchanged, from the preface or a frame that is not inspected. */
     private int passing;
 
     private @Nullable ByteBuf content;
@@ -94,12 +94,12 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     private long idleFrames = MOST_IDLE_FRAMES;
     private long filledNanos = System.nanoTime();
 
-    /** What a peer has made this process keep, on all its connections. Thread-safe. */
+    /** The memory held for one peer, across all its connections. Thread-safe. */
     static final class PeerUsage {
-        /** Eight streams with the largest frame each, and a full window behind it. */
+        /** Allows eight streams, each with a maximum-size message and a full flow-control window. */
         static final long MAX_BYTES = 104L << 20;
 
-        /** All calls of an agent with an answer on its way each, many times over. */
+        /** Many times more than one pending response for each of an agent's calls. */
         static final long MAX_UNREAD_BYTES = 16L << 20;
 
         private final AtomicLong bytes = new AtomicLong();
@@ -109,7 +109,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         private final AtomicInteger tlsRecords = new AtomicInteger();
         private final OutboundBufferLimiter.Count unsent = new OutboundBufferLimiter.Count();
 
-        /** Open ones, see {@link Http2StreamLimiter}. */
+        /** Returns the count of open streams; see {@link Http2StreamLimiter}. */
         AtomicInteger streams() {
             return streams;
         }
@@ -118,17 +118,13 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             return bytes.get();
         }
 
-        /** What waits until the peer reads it. */
+        /** Returns the bytes written for the peer that it has not read yet. */
         long unread() {
             return unread.get();
         }
     }
 
-    /**
-     * For a new connection.
-     *
-     * @param peer for the log
-     */
+    /** @param peer the peer's name in log messages */
     InboundBufferLimiter(String peer, PeerUsage kept, Http2Connection http) {
         this.peer = peer;
         this.kept = kept;
@@ -144,7 +140,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
                 });
     }
 
-    /** gRPC keeps a stream that is over until its end has been written, and the peer says when that is. */
+    /** Releases a closed stream's memory after the last write completes. gRPC holds it until then, and the peer can delay that. */
     private void letGoWhenWritten(long bytes) {
         if (lastWrite == null || lastWrite.isDone()) {
             kept.bytes.addAndGet(-bytes);
@@ -155,8 +151,8 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     }
 
     /**
-     * Lets each answer on a connection have headers twice: at its beginning and at its end. HTTP/2 allows any number before
-     * an answer, and gRPC adds each to a text that it keeps.
+     * Allows each response only two header frames: headers and trailers. HTTP/2 allows any number before a response, and gRPC
+     * accumulates them in memory.
      *
      * @return this
      */
@@ -166,7 +162,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
                 id -> {
                     Http2Stream answer = http.stream(id);
                     if (answer == null) {
-                        return true; // it has ended, and nothing is kept
+                        return true; // a closed stream retains nothing
                     }
                     Integer before = answer.getProperty(counted);
                     int now = before == null ? 1 : before + 1;
@@ -176,7 +172,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         return this;
     }
 
-    /** Has somebody told when the peer loses the connection for what it has sent. */
+    /** Sets a callback for when the peer is disconnected for exceeding a limit. */
     void whenCut(Runnable told) {
         whenCut = told;
     }
@@ -187,7 +183,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
                 kept.tlsRecords, () -> end(channel, "it does not read what TLS answers"));
     }
 
-    /** What is to stand before gRPC's handler, on the way out. */
+    /** Returns the outbound handler to install ahead of gRPC's. */
     OutboundBufferLimiter unsent(Channel channel) {
         return new OutboundBufferLimiter(kept.unsent, http, why -> end(channel, why));
     }
@@ -219,7 +215,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         }
     }
 
-    /** A frame begins. Its header goes on by itself: HTTP/2 keeps nothing of it. */
+    /** Checks a frame header and forwards it separately, which is safe because HTTP/2 does not retain it. */
     private void begin(ChannelHandlerContext context) {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         boolean data = header[3] == DATA;
@@ -255,7 +251,10 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         content = UnpooledBuffers.buffer(length);
     }
 
-    /** A call is answered by more frames than it begins with; one that is refused, by one alone. */
+    /**
+     * Charges a frame without data to the peer's allowance, and returns whether it is allowed. HEADERS cost two: an accepted
+     * call earns more than that back, but a refused one only one.
+     */
     private boolean mayCome(int type, int length) {
         if (type == DATA && length > 0) {
             return true;
@@ -292,7 +291,7 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     private boolean mayBeKept(ByteBuf data) {
         Http2Stream of = stream == 0 ? null : http.stream(stream);
         if (of == null) {
-            return true; // it has ended, and nothing is kept
+            return true; // a closed stream retains nothing
         }
         UnparsedByteTracker rest = unparsed.computeIfAbsent(of, _ -> new UnparsedByteTracker());
         letGo(of, rest);
@@ -343,10 +342,10 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         }
     }
 
-    /** HTTP/2 would keep all that waits on the stream until the reset has been written, and the peer says when that is. */
+    /** Closes a reset stream now. HTTP/2 would keep its queued data until the reset is written, which the peer can delay. */
     private void drop(int id) {
         Http2Stream reset = http.stream(id);
-        // A part of a message may have looked like a reset.
+        // Message data can look like a reset frame, so check the stream's state.
         if (reset != null && reset.isResetSent()) {
             var _ = reset.close();
         }
@@ -357,7 +356,10 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
                 && frame.getByte(frame.readerIndex() + 3) == RESET;
     }
 
-    /** Whether it only answers a frame without a message, or one for a call that is over. All else gives the peer reason for one: gRPC sends many pings. */
+    /**
+     * Whether an outbound frame is an ACK or a reset, which earns the peer no allowance. Any other frame may legitimately
+     * prompt a control frame, since gRPC pings often.
+     */
     private static boolean isAnswer(ByteBuf frame) {
         int start = frame.readerIndex();
         return switch (frame.readableBytes()) {

@@ -10,12 +10,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The identity and scope of an issuing CA: the URI {@code holdfast-issuer://<cluster>/<scope>/<id>} in its certificate.
- * {@link TlsMaterial} rejects certificates issued outside that scope.
+ * The identity and scope of an issuing CA: the URI {@code holdfast-issuer://<cluster>/<scope>/<id>} in its certificate. {@link
+ * TlsMaterial} rejects certificates issued outside that scope.
  *
- * @param cluster whose authority it is
- * @param scope what it may certify
- * @param id {@code members}, or the node or operator that has it
+ * @param scope what the CA may certify
+ * @param id {@code members}, or the node or operator that holds the CA
  */
 public record IssuerIdentity(UUID cluster, Scope scope, String id) {
     private static final String SCHEME = "holdfast-issuer:";
@@ -25,16 +24,16 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
 
     /** What an issuing authority may certify. */
     public enum Scope {
-        /** Every role, and the issuers of nodes. */
+        /** May certify every role, and the sub-CAs of nodes. */
         MEMBERS,
-        /** The role {@code agent} alone. */
+        /** May certify agents only. */
         AGENTS,
-        /** The deputy of one node: that node in its roles, and its issuer of agents. */
+        /** A node's deputy: may certify that node in each of its roles, and its agent CA. */
         NODE,
-        /** The deputy of one operator: that operator. */
+        /** An operator's deputy: may certify that operator only. */
         OPERATOR;
 
-        /** The word in the URI. */
+        /** Returns the scope's name in an issuer URI. */
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }
@@ -82,17 +81,16 @@ public record IssuerIdentity(UUID cluster, Scope scope, String id) {
         return scope == Scope.NODE || scope == Scope.OPERATOR;
     }
 
-    /** What revocations name it by: {@code issuer/ID}; a deputy by whom it is for. */
+    /** Returns this CA's name in revocations: {@code issuer/ID} or, for a deputy, the name of its node or operator. */
     public String subject() {
         return (isDeputy() ? scope.word() : "issuer") + "/" + id;
     }
 
-    /** The form in certificates. */
+    /** Returns the URI as it appears in certificates. */
     public String uri() {
         return "holdfast-issuer://" + cluster + "/" + scope.word() + "/" + id;
     }
 
-    /** The URI. */
     @Override
     public String toString() {
         return uri();

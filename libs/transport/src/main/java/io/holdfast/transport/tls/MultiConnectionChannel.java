@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * 4 MiB by default, which limits it to 40 MB/s at a round trip of 100 ms. Further connections are opened when first chosen.
  */
 public final class MultiConnectionChannel extends ManagedChannel {
-    /** The number of a call's connection. Other channels ignore it. */
+    /** The call option that selects a connection by index. Other channels ignore it. */
     public static final CallOptions.Key<Integer> CONNECTION =
             CallOptions.Key.createWithDefault("holdfast.connection", 0);
 

@@ -19,26 +19,26 @@ import java.util.function.Consumer;
  * no time limit, since a link may stall. One instance per connection.
  */
 final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
-    /** More than all reads that a storage allows an agent have on their way, with the largest frames. */
+    /** More than an agent can have in flight with the maximum number of reads and the largest frames. */
     static final long MAX_BYTES = 192L << 20;
 
-    /** Each takes some hundred bytes of heap. An agent asks for 512 frames ahead on each read. */
+    /** Each queued buffer costs a few hundred bytes of heap. An agent requests 512 frames ahead per read. */
     static final long MAX_PARTS = 50_000;
 
-    /** A shorter part could keep many times its size in Netty's pool. */
+    /** Smaller buffers are copied out of Netty's pool, where they could pin many times their size. */
     private static final int POOLED_BYTES = 256 << 10;
 
     private final Count count;
     private final Http2Connection http;
     private final Consumer<String> cut;
 
-    /** What waits for an agent, on all its connections. Thread-safe. */
+    /** The data queued for one agent, across all its connections. Thread-safe. */
     static final class Count {
         private final AtomicLong bytes = new AtomicLong();
         private final AtomicLong parts = new AtomicLong();
     }
 
-    /** @param cut ends the connection, for this reason */
+    /** @param disconnect closes the connection with the given reason */
     OutboundBufferLimiter(Count count, Http2Connection http, Consumer<String> cut) {
         this.count = count;
         this.http = http;
@@ -61,7 +61,7 @@ final class OutboundBufferLimiter extends ChannelOutboundHandlerAdapter {
                 });
     }
 
-    /** The agent has answered before it has taken the request. gRPC is done with the call, and would leave the rest waiting. */
+    /** Resets a stream whose response ended before the agent read the whole request. gRPC would leave the rest queued. */
     private void reset(ChannelHandlerContext context, int stream) {
         ChannelHandlerContext of = context.pipeline().context(Http2ConnectionHandler.class);
         if (of != null && http.stream(stream) != null) {

@@ -45,7 +45,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private static final Attributes.Key<Judged> JUDGED =
             Attributes.Key.create("holdfast-judged-peer");
 
-    /** In a handler: those of its server. */
+    /** Gives a handler its server's alarm sink. */
     static final Context.Key<SecurityAlarmSink> ALARMS =
             Context.keyWithDefault("holdfast-alarms", (_, _, _) -> {});
 
@@ -55,7 +55,6 @@ final class PeerAuthInterceptor implements ServerInterceptor {
     private final Map<String, Set<String>> rolesOfService;
     private final SecurityAlarmSink alarms;
 
-    /** Open calls of each agent. */
     private final Map<PeerIdentity, Integer> calls = new ConcurrentHashMap<>();
 
     private final Set<Watched<?, ?>> ofAgents = ConcurrentHashMap.newKeySet();
@@ -68,10 +67,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         this.rolesOfService = Map.copyOf(rolesOfService);
     }
 
-    /** What a connection's certificates say: a peer, or why not. */
+    /** The result of verifying a connection's certificates: the peer, or the reason for refusal. */
     private record Judged(PeerVerifier.@Nullable Verified peer, String refusal) {}
 
-    /** Judges the certificates of each new connection. */
+    /** Returns a filter that verifies the certificates of each new connection. */
     static ServerTransportFilter judging(TlsMaterial tls, EnrolledKeys enrolled) {
         return new ServerTransportFilter() {
             @Override
@@ -104,7 +103,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
     }
 
-    /** Whether the certificate of a peer that was let in has been revoked since. */
+    /** Whether an admitted peer's certificate has since been revoked. */
     static boolean isRevoked(TlsMaterial tls, EnrolledKeys enrolled, SSLSession session) {
         Judged judged = judge(tls, enrolled, session);
         try {
@@ -176,7 +175,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         }
     }
 
-    /** A message that never becomes whole must not outlive its sender's certificate. */
+    /** Closes the calls of newly revoked agents, which could otherwise stay open by never completing a message. */
     private void endRevoked() {
         long now = tls.revocations().version();
         if (looked != now) {
@@ -190,7 +189,11 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         ended(call.peer.identity());
     }
 
-    /** Counts a call of an agent. @throws StatusRuntimeException UNAVAILABLE for one too many */
+    /**
+     * Counts an agent's call.
+     *
+     * @throws StatusRuntimeException UNAVAILABLE if the agent has too many open
+     */
     private void begun(PeerIdentity peer) {
         if (!peer.role().equals(PeerIdentity.AGENT)) {
             return;
@@ -224,7 +227,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         private @Nullable StatusRuntimeException refused;
         private boolean closed;
 
-        /** @param atEnd run once, when nothing more comes of the call */
+        /** @param onEnd run once, when the call completes or is cancelled */
         Watched(
                 ServerCall<A, B> call,
                 PeerVerifier.Verified peer,
@@ -237,7 +240,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             this.judged = tls.revocations().version();
         }
 
-        /** Closes the call when its peer was revoked since the last look. */
+        /** Closes the call if its peer has been revoked, and returns the refusal; otherwise returns null. */
         private synchronized @Nullable StatusRuntimeException revoked() {
             if (refused != null) {
                 return refused;
@@ -289,7 +292,10 @@ final class PeerAuthInterceptor implements ServerInterceptor {
             }
         }
 
-        /** After an Error gRPC may not tell that the call has ended, and it would keep its places. Memory outside the heap runs out by one. */
+        /**
+         * Wraps an Error, such as running out of direct memory. After one, gRPC may never report the call's end, leaking its
+         * slots.
+         */
         private static void hear(Runnable event) {
             try {
                 event.run();
@@ -377,7 +383,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
                     alarms);
         }
         if (peer.role().equals(PeerIdentity.OPERATOR) && !verified.rights().isAdministrator()) {
-            // Catalogs and storages know no scopes.
+            // The catalog and storage services cannot enforce scoped rights.
             throw unauthorized(
                     "Refused "
                             + peer
@@ -399,7 +405,7 @@ final class PeerAuthInterceptor implements ServerInterceptor {
         return verified;
     }
 
-    /** The refusal of a call that is not for the peer's role. No honest agent makes one. */
+    /** Returns the error for a call that the peer's role may not make. Raises an alarm for an agent, since no honest one does. */
     static StatusRuntimeException forbidden(
             PeerIdentity peer, String message, SecurityAlarmSink alarms) {
         if (peer.role().equals(PeerIdentity.AGENT)) {

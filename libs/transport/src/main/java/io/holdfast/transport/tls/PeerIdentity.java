@@ -33,23 +33,22 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     /** A media agent of a client. */
     public static final String AGENT = "agent";
 
-    /** A person's or program's command line. */
+    /** A person or script that uses the command line. */
     public static final String OPERATOR = "operator";
 
     /** The data owners' portal. */
     public static final String PORTAL = "portal";
 
-    /** The sandbox beside production: no production service takes it. */
+    /** A rehearsal's sandbox, which no production service accepts. */
     public static final String REHEARSAL = "rehearsal";
 
-    /** All roles. */
     public static final Set<String> ROLES =
             Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL, REHEARSAL);
 
-    /** All of them but {@link #REHEARSAL}. */
+    /** All roles except {@link #REHEARSAL}. */
     public static final Set<String> PRODUCTION = Set.of(NODE, STORAGE, AGENT, OPERATOR, PORTAL);
 
-    /** In a gRPC handler of {@link GrpcServerHost}: who calls. */
+    /** The caller's identity, within a gRPC handler of {@link GrpcServerHost}. */
     public static final Context.Key<PeerIdentity> CURRENT = Context.key("holdfast-peer");
 
     private static final Pattern URI =
@@ -59,7 +58,6 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9._@-]{1,100}");
     private static final int URI_NAME = 6;
 
-    /** Checks role and id. */
     public PeerIdentity {
         if (!ROLES.contains(role)) {
             throw new FormatException("role", role, 0, "one of " + ROLES);
@@ -115,7 +113,7 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         }
     }
 
-    /** The URIs among a certificate's alternative names that begin so. */
+    /** Returns the URIs among a certificate's alternative names that start with {@code scheme}. */
     static List<String> uris(X509Certificate certificate, String scheme)
             throws CertificateException {
         Collection<List<?>> names;
@@ -155,9 +153,9 @@ public record PeerIdentity(UUID cluster, String role, String id) {
     }
 
     /**
-     * The caller, if its role is among {@code roles}.
+     * Returns the caller if it has one of these roles.
      *
-     * @param what is being called, for the message
+     * @param operation names the call in the error message
      * @throws io.grpc.StatusRuntimeException UNAUTHORIZED otherwise
      */
     public static PeerIdentity currentIn(Set<String> roles, String what) {
@@ -171,17 +169,16 @@ public record PeerIdentity(UUID cluster, String role, String id) {
         return peer;
     }
 
-    /** What revocations name it by: {@code agent/ID}. */
+    /** Returns this peer's name in revocations, such as {@code agent/ID}. */
     public String subject() {
         return role + "/" + id;
     }
 
-    /** The form in certificates. */
+    /** Returns the URI as it appears in certificates. */
     public String uri() {
         return "holdfast://" + cluster + "/" + role + "/" + id;
     }
 
-    /** The URI. */
     @Override
     public String toString() {
         return uri();

@@ -23,7 +23,7 @@ import java.util.UUID;
  * gets a clear error.
  */
 final class PeerVerifier {
-    /** To compare two names, the JDK normalises them, in a time that grows with the square of their length. */
+    /** Limited because the JDK takes quadratic time to normalise names for comparison. */
     private static final int MOST_NAME_BYTES = 512;
 
     private final X509Certificate root;
@@ -34,7 +34,7 @@ final class PeerVerifier {
         this.cluster = cluster;
     }
 
-    /** A certificate of a chain, as revocations name it. */
+    /** The subject and start time of one certificate in a chain, which revocations are matched against. */
     record Link(String subject, Instant begins) {}
 
     /** A peer of this cluster, and the time in which its whole chain is valid. */
@@ -44,7 +44,10 @@ final class PeerVerifier {
             Instant notAfter,
             List<Link> chain,
             Rights rights) {
-        /** This peer as its enrolled key identifies it: only its own revocation since that enrolment ends it. */
+        /**
+         * Returns this peer as identified by its enrolled key alone: valid until the peer itself is revoked after {@code
+         * since}.
+         */
         Verified byKeyEnrolledAt(Instant since) {
             return new Verified(
                     identity,
@@ -54,14 +57,14 @@ final class PeerVerifier {
                     rights);
         }
 
-        /** @throws CertificateException when it, or who certified it, is revoked */
+        /** @throws CertificateException if the peer or any of its issuers is revoked */
         void requireNotRevoked(RevocationLookup revocations) throws CertificateException {
             for (Link link : chain) {
                 revocations.check(link.subject(), link.begins());
             }
         }
 
-        /** @throws CertificateException when {@code now} is outside; says who and when */
+        /** @throws CertificateException if the chain has expired or is not yet valid */
         void requireValidAt(Instant now) throws CertificateException {
             if (now.isAfter(notAfter)) {
                 throw new CertificateExpiredException(
@@ -139,7 +142,11 @@ final class PeerVerifier {
                 identity, notBefore, notAfter, links(identity, path), rights(identity, path));
     }
 
-    /** @throws CertificateException when a deputy has given more than it was given */
+    /**
+     * Returns an operator's rights.
+     *
+     * @throws CertificateException if they exceed those of an issuer
+     */
     private static Rights rights(PeerIdentity identity, List<X509Certificate> path)
             throws CertificateException {
         if (!identity.role().equals(PeerIdentity.OPERATOR)) {
@@ -161,7 +168,7 @@ final class PeerVerifier {
         return claimed;
     }
 
-    /** Before anything else is asked of them: those of a handshake of gRPC are parsed only then, at forty times their size. */
+    /** Must run first: gRPC parses handshake certificates lazily, and a parsed one takes forty times its encoded size. */
     private static void requireSmall(List<X509Certificate> presented) throws CertificateException {
         long bytes = 0;
         for (X509Certificate certificate : presented) {
@@ -180,7 +187,7 @@ final class PeerVerifier {
         }
     }
 
-    /** @throws CertificateException when an issuer has certified what it may not */
+    /** @throws CertificateException if an issuer has exceeded its scope */
     private List<Link> links(PeerIdentity identity, List<X509Certificate> path)
             throws CertificateException {
         List<Link> links = new ArrayList<>();
@@ -208,10 +215,10 @@ final class PeerVerifier {
     }
 
     /**
-     * A deputy certifies its own member alone, and that node's issuer of agents. What it certifies begins when it
-     * does itself, so that no date escapes a revocation.
+     * Checks that a deputy certified only its own member, or that node's agent CA. The certificate must share the deputy's
+     * start time, so that it cannot be dated past a revocation.
      *
-     * @param below the peer's certificate, and those between that and the deputy's
+     * @param below the chain from the peer's certificate up to, but excluding, the deputy's
      */
     private static void requireOwn(
             IssuerIdentity deputy, X509Certificate certificate, List<X509Certificate> below)

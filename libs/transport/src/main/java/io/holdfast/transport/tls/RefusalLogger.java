@@ -13,7 +13,7 @@ import org.slf4j.Logger;
  * next line. Thread-safe.
  */
 final class RefusalLogger {
-    /** Longest line, in characters; what strangers say of themselves is part of it. */
+    /** Lines are truncated because they include text from unauthenticated peers. */
     static final int MAX_CHARS = 500;
 
     private static final int BURST = 20;

@@ -30,8 +30,8 @@ import java.util.regex.Pattern;
  * <p>The signature (SHA256withECDSA, base64) is over the first four words and the blanks between them;
  * the certificates (DER, base64) are the operator's and its issuer's.
  *
- * @param subjects whose certificates, sorted: {@code agent/ID}, {@code node/l1}, {@code issuer/l1}
- * @param until those that begin then or before; whole seconds
+ * @param subjects the revoked subjects, sorted: {@code agent/ID}, {@code node/l1}, {@code issuer/l1}
+ * @param until revokes certificates whose validity starts at or before this time; whole seconds
  * @param text the line
  */
 public record Revocation(List<String> subjects, Instant until, String text) {
@@ -40,16 +40,11 @@ public record Revocation(List<String> subjects, Instant until, String text) {
             Pattern.compile(
                     "(node|storage|agent|operator|portal|rehearsal|issuer)/[A-Za-z0-9._@-]{1,100}");
 
-    /** Copies the list. */
     public Revocation {
         subjects = List.copyOf(subjects);
     }
 
-    /**
-     * Signs one, with the clock's time.
-     *
-     * @param operator who revokes
-     */
+    /** Signs a revocation of the subjects' certificates, effective now. */
     public static Revocation sign(
             TlsMaterial operator, Collection<String> subjects, InstantSource clock) {
         Instant until = clock.instant().truncatedTo(ChronoUnit.SECONDS);
@@ -76,10 +71,10 @@ public record Revocation(List<String> subjects, Instant until, String text) {
     }
 
     /**
-     * Reads and checks one.
+     * Parses and verifies a revocation.
      *
-     * @throws CertificateException when no operator of the cluster has signed it
-     * @throws FormatException when it is no revocation at all
+     * @throws CertificateException unless an authorized operator of the cluster signed it
+     * @throws FormatException if it is malformed
      */
     static Revocation verify(String text, PeerVerifier verifier, Instant now)
             throws CertificateException {

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * restart even if no node is reachable. Thread-safe.
  */
 public final class RevocationList implements RevocationLookup {
-    /** One that is signed for a later time than this from now on is refused: it would hold for ever. */
+    /** A revocation dated further ahead is ignored, since it would also revoke every certificate issued until then. */
     private static final Duration AHEAD = Duration.ofMinutes(10);
 
     private static final String AGENT = PeerIdentity.AGENT + "/";
@@ -48,10 +48,10 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /**
-     * Opens the file, or begins an empty list where there is none. A line that cannot be read is left out and logged: the cluster
-     * state brings it back, and a damaged file must keep nobody from starting.
+     * Loads the file, or starts empty if it is missing. Invalid lines are logged and skipped, since the cluster state restores
+     * them and a damaged file must not prevent startup.
      *
-     * @param tls says whose operators may revoke
+     * @param tls verifies the signing operators
      */
     public static RevocationList open(Path file, TlsMaterial tls) throws IOException {
         RevocationList list = new RevocationList(file, tls);
@@ -62,9 +62,9 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /**
-     * Adds what is new in these lines, durably. What no operator has signed is logged and passed over.
+     * Durably adds the new revocations among these lines. Invalid lines are logged and skipped.
      *
-     * @return whether more is revoked now
+     * @return whether anything was added
      */
     public synchronized boolean learn(Collection<String> lines) throws IOException {
         List<String> had = texts();
@@ -121,12 +121,12 @@ public final class RevocationList implements RevocationLookup {
         return a.isAfter(b) ? a : b;
     }
 
-    /** The signed lines, to be passed on. */
+    /** Returns the signed lines, for forwarding to other processes. */
     public List<String> texts() {
         return known.all().stream().map(Revocation::text).toList();
     }
 
-    /** Equal for lists that revoke the same. */
+    /** Returns a digest that is equal for lists with the same effective revocations. */
     public String digest() {
         try {
             return HexFormat.of()
@@ -147,10 +147,10 @@ public final class RevocationList implements RevocationLookup {
     }
 
     /**
-     * Refuses from now on, while it {@link #isCurrent}, the agents of clients that are not there: nobody could revoke them.
-     * To be said again when a client has gone, so that its connections end.
+     * Rejects agents of unknown clients, which nobody could revoke, while this list {@link #isCurrent}. Call again after a
+     * client is removed, so that its connections are closed.
      *
-     * @param there whether the cluster state has the client with this id; asked on every call
+     * @param clientExists whether the cluster state has a client id; evaluated on every call
      */
     public synchronized void clients(Predicate<String> there) {
         isClient = there;
@@ -180,7 +180,7 @@ public final class RevocationList implements RevocationLookup {
         return current;
     }
 
-    /** Says whether the cluster state was read; a new list counts as current. */
+    /** Sets whether the list reflects the cluster state. Initially true. */
     public void current(boolean now) {
         current = now;
     }

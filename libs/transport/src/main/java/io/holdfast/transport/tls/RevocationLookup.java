@@ -6,18 +6,19 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Looks up revoked certificates: those of a subject ({@code agent/ID}, {@code node/l1}, {@code issuer/l1}) that begin at or before a
- * given time. So the same subject can be enrolled anew. Thread-safe; asked on every call.
+ * Looks up revocations. A revocation covers the certificates of a subject ({@code agent/ID}, {@code node/l1}, {@code
+ * issuer/l1}) whose validity starts at or before a given time, so the subject can be enrolled again. Thread-safe; consulted on
+ * every call.
  */
 @FunctionalInterface
 public interface RevocationLookup {
     /** Nothing is revoked. */
     RevocationLookup NONE = subject -> Optional.empty();
 
-    /** Certificates of this subject that begin until then are revoked; empty: none is. */
+    /** Returns the subject's revocation time, if any. Certificates that start at or before it are revoked. */
     Optional<Instant> until(String subject);
 
-    /** When a new certificate of a subject has to begin, so that it is not revoked with the old ones. */
+    /** Returns the earliest start time, from {@code wanted} on, at which a subject's new certificate is not revoked. */
     default Instant begin(String subject, Instant wanted) {
         return until(subject)
                 .map(until -> until.plusSeconds(1))
@@ -25,20 +26,20 @@ public interface RevocationLookup {
                 .orElse(wanted);
     }
 
-    /** Rises whenever more is revoked. */
+    /** Returns a counter that increases with each new revocation. */
     default long version() {
         return 0;
     }
 
     /**
-     * Whether this process knows what the cluster has revoked. A node that has just started does not before it has read the cluster
-     * state, and serves no agent until then.
+     * Whether the revocations are up to date. False on a starting node, which serves no agent until it has read the cluster
+     * state.
      */
     default boolean isCurrent() {
         return true;
     }
 
-    /** @throws CertificateException when a certificate of this subject that begins then is revoked */
+    /** @throws CertificateException if the subject's certificate with this start time is revoked */
     default void check(String subject, Instant begins) throws CertificateException {
         Optional<Instant> until = until(subject);
         if (until.isPresent() && !begins.isAfter(until.get())) {

@@ -28,10 +28,10 @@ final class ServerEventLoops {
 
     private static final EventLoopGroup ACCEPT = group(1, "grpc-accept");
 
-    /** As many as gRPC would take. */
+    /** Serves the ports that agents may call, with gRPC's default number of threads. */
     private static final EventLoopGroup SERVE = group(0, "grpc-serve");
 
-    /** Of servers that no agent may call: whatever agents make the others do, nodes hear each other. */
+    /** Serves the ports that agents may not call, so that load from agents cannot delay traffic between nodes. */
     private static final EventLoopGroup MEMBERS = group(0, "grpc-members");
 
     private ServerEventLoops() {}

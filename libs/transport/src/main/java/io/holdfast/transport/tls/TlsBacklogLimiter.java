@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * {@link InboundBufferLimiter}, so an agent that never reads could fill the heap. BoringSSL does not need this. For one connection.
  */
 final class TlsBacklogLimiter extends ChannelOutboundHandlerAdapter {
-    /** More than the frames that {@link InboundBufferLimiter} lets wait. */
+    /** More than the number of frames that {@link InboundBufferLimiter} allows to be queued. */
     static final int MAX_RECORDS = 40_000;
 
     private final AtomicInteger waiting;

@@ -42,17 +42,16 @@ import org.slf4j.LoggerFactory;
  * presents the newest. Thread-safe.
  */
 public final class TlsMaterial {
-    /** Loaded at the first line: a command that logs nothing then starts without the logging framework. */
+    /** A lazy holder, so that a command that logs nothing starts without loading the logging framework. */
     private static final class Log {
         static final Logger INFO = LoggerFactory.getLogger(TlsMaterial.class);
         static final RefusalLogger REFUSALS = new RefusalLogger(INFO, System::nanoTime);
     }
 
-    /** For how long a client resumes a session. */
     static final int RESUME_SECONDS = 5;
 
     static {
-        // No process hears from a peer before it has its own keys.
+        // Early enough: every process loads its own keys before it talks to a peer.
         SafeCertificateFactory.install();
     }
 
@@ -103,13 +102,16 @@ public final class TlsMaterial {
         }
     }
 
-    /** Material from memory. @throws CertificateException when the certificate has no identity */
+    /**
+     * Creates material from in-memory credentials.
+     *
+     * @throws CertificateException if the certificate has no identity
+     */
     public static TlsMaterial of(MemberCredentials credentials, InstantSource clock)
             throws CertificateException {
         return new TlsMaterial(credentials, clock, Optional.empty());
     }
 
-    /** This process's identity. */
     public PeerIdentity identity() {
         return identity;
     }
@@ -119,7 +121,7 @@ public final class TlsMaterial {
         return root;
     }
 
-    /** Own certificate, the newest, then the issuing authorities'. */
+    /** Returns this process's current certificate, followed by its issuers'. */
     public List<X509Certificate> chain() {
         return chain;
     }
@@ -129,7 +131,6 @@ public final class TlsMaterial {
         return folder;
     }
 
-    /** Own private key. */
     public PrivateKey key() {
         return key;
     }
@@ -148,22 +149,22 @@ public final class TlsMaterial {
         return agentProxy;
     }
 
-    /** Whose certificates are refused, on every call. */
+    /** Returns the revocations against which peers are checked on every call. */
     public RevocationLookup revocations() {
         return revocations;
     }
 
-    /** Rises when the certificate was renewed or more was revoked: connections begin anew. */
+    /** Returns a counter that increases with each renewal or revocation, which makes channels reconnect. */
     public long version() {
         return renewals + revocations.version();
     }
 
     /**
-     * Takes a renewed certificate of the same key and identity, durably where this was loaded from a
-     * folder. It proves itself, so it does not matter who brings it.
+     * Installs a renewed certificate for the same key and identity, durably if loaded from a folder. The chain is verified, so
+     * it may come from an untrusted sender.
      *
-     * @return false when it does not end later than the present one, which is good
-     * @throws CertificateException when it is another's, or not valid now; nothing has changed
+     * @return false if the current certificate is valid and expires no earlier
+     * @throws CertificateException if the chain is invalid or for another key or identity; nothing is changed
      */
     public synchronized boolean renew(List<X509Certificate> renewed)
             throws CertificateException, IOException {
@@ -245,15 +246,15 @@ public final class TlsMaterial {
         }
     }
 
-    /** For newcomers, who know only a fingerprint of the root: presents that after the own certificates. */
+    /** Like {@link #keyManager}, but also presents the root, for joining members that know only its fingerprint. */
     public KeyManager keyManagerWithRoot() {
         return new OwnKey(List.of(root));
     }
 
     /**
-     * The TLS of a newcomer, who has no certificate: trusts the nodes of one cluster.
+     * Returns the TLS context of a joining member, which has no certificate yet and trusts only one cluster's nodes.
      *
-     * @param isRoot knows that cluster's root, which a node has to present last
+     * @param isRoot recognises that cluster's root, which a node must present last
      */
     public static SSLContext ofNewcomer(Predicate<X509Certificate> isRoot, InstantSource clock) {
         TrustManager nodes =
@@ -279,7 +280,7 @@ public final class TlsMaterial {
         }
     }
 
-    /** Presents the own certificate, on each new connection the newest. */
+    /** Returns a key manager that presents the current certificate on each new connection. */
     public KeyManager keyManager() {
         return new OwnKey(List.of());
     }
@@ -308,16 +309,16 @@ public final class TlsMaterial {
 
     /** Maps an address to the identity expected there. */
     public interface ExpectedPeer {
-        /** The id in the certificate of whoever answers there; empty where anybody of the role may. */
+        /** Returns the peer id expected at this address; empty if any peer of the role is acceptable. */
         Optional<String> at(@Nullable String host, int port);
     }
 
     /**
-     * Like the above for one role, and also requires the dialled peer to have the expected identity.
+     * Like {@link #trustManager(Set)} for one role, but also requires a dialled peer to have the expected id.
      *
-     * @param twin the key of another one with the same name, who is not meant: a client's agent at the other site
-     * @param alarms notified of the address at which another one answered. Not of that one: whoever has the address can pass a
-     *     connection on to anybody
+     * @param excludedKey rejects another peer with the same id: the client's agent at the other site
+     * @param alarms notified of a mismatch. It blames the address rather than the responding peer, since the holder of the
+     *     address can forward the connection to anyone
      */
     public X509ExtendedTrustManager trustManager(
             String role, ExpectedPeer meant, Optional<PublicKey> twin, SecurityAlarmSink alarms) {
@@ -371,8 +372,7 @@ public final class TlsMaterial {
     /**
      * Verifies a signer's certificate chain and returns its identity.
      *
-     * @param chain its certificate, then the issuing authority's
-     * @throws CertificateException when it is nobody of this cluster, of no such role, or not valid now
+     * @throws CertificateException unless the chain is currently valid for this cluster and role
      */
     public PeerIdentity signer(List<X509Certificate> chain, String role)
             throws CertificateException {
@@ -380,10 +380,10 @@ public final class TlsMaterial {
     }
 
     /**
-     * For gRPC servers: refuses foreign certificates in the handshake, but leaves dates and roles to
-     * {@link PeerAuthInterceptor}, whose refusal reaches the caller in words.
+     * For gRPC servers: rejects other clusters' certificates in the handshake, but leaves dates and roles to {@link
+     * PeerAuthInterceptor}, which can return a readable error.
      *
-     * @param refusal makes what is thrown of the reason, so that the alert can name the certificate
+     * @param refusal wraps the exception, to choose the TLS alert
      */
     X509ExtendedTrustManager clusterTrustManager(
             Function<CertificateException, CertificateException> refusal) {
@@ -417,13 +417,13 @@ public final class TlsMaterial {
         }
     }
 
-    /** Names the identity only. */
+    /** Omits the private key. */
     @Override
     public String toString() {
         return "TlsMaterial[" + identity + "]";
     }
 
-    /** The own key, under one name. */
+    /** A key manager that offers this process's key under a single alias. */
     private final class OwnKey extends X509ExtendedKeyManager {
         private static final String ALIAS = "own";
         private final List<X509Certificate> above;
@@ -488,12 +488,12 @@ public final class TlsMaterial {
     }
 
     private interface PeerTrustManager {
-        /** @param dialled the connection, at the end that made it */
+        /** @param dialled the client's engine for an outbound connection; otherwise null */
         void judge(List<X509Certificate> peers, @Nullable SSLEngine dialled)
                 throws CertificateException;
     }
 
-    /** Being an extended trust manager, it takes the place of the check of host names. */
+    /** Checks peer identities. As an extended trust manager, it replaces the JDK's host name verification. */
     private static final class IdentityTrustManager extends X509ExtendedTrustManager {
         private final PeerTrustManager judge;
 
@@ -548,10 +548,9 @@ public final class TlsMaterial {
     }
 
     /**
-     * Refuses certificates by their size, before they are parsed. Each of ours has less than a kilobyte.
+     * Rejects an oversized chain before it is parsed. A Holdfast certificate is smaller than 1 KiB.
      *
-     * @param bytes of all that a peer shows, in DER
-     * @throws CertificateException for more than any chain of a cluster has
+     * @param bytes the total DER size of the chain
      */
     public static void requireSmallChain(long bytes) throws CertificateException {
         int most = 8 << 10;

@@ -5,21 +5,21 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Estimates what gRPC still buffers of one stream from the bytes alone, since Netty and gRPC copy buffers freely. It keeps what it
- * has not taken from HTTP/2 yet, the message that it is taking, and the one before, which a call may not have parsed: a unary one
+ * Estimates how much of one stream gRPC still buffers, from byte counts alone, since Netty and gRPC copy buffers freely. gRPC
+ * holds the data not yet consumed from HTTP/2, the current message, and the previous one, which may be unparsed: a unary call
  * parses its request only when the stream ends. Not thread-safe.
  */
 final class UnparsedByteTracker {
-    /** Objects that a DATA frame takes until it is read, in bytes. */
+    /** The heap overhead of a buffered DATA frame. */
     static final int EACH_BYTES = 512;
 
-    /** Before each message: a flag, and its length. */
+    /** The gRPC message prefix: a compression flag and a length. */
     private static final int PREFIX_BYTES = 5;
 
     /**
-     * Places are bytes since the stream began.
+     * A DATA frame. Offsets count from the start of the stream.
      *
-     * @param whole where the last message begins that is whole with this frame
+     * @param lastCompleteStart the offset of the last message that is complete once this frame has arrived
      */
     private record Frame(long end, int cost, long whole) {}
 
@@ -30,17 +30,16 @@ final class UnparsedByteTracker {
     private long begins;
     private int prefixRead;
 
-    /** Of the message that is coming: as much of its length as has come, then what it lacks. */
+    /** The current message's length while its prefix is being read, and then its remaining bytes. */
     private long length;
 
     private long bytes;
 
-    /** In memory. */
     long bytes() {
         return bytes;
     }
 
-    /** The content of a DATA frame has come. */
+    /** Records the payload of a received DATA frame. */
     void add(ByteBuf content) {
         int size = content.readableBytes();
         for (int at = 0; at < size; ) {
@@ -63,7 +62,7 @@ final class UnparsedByteTracker {
         bytes += size + EACH_BYTES;
     }
 
-    /** gRPC has taken all but the last so many bytes. */
+    /** Records that gRPC has consumed all but the last {@code unconsumedBytes}. */
     void takenBut(int left) {
         while (!waiting.isEmpty() && waiting.getFirst().end <= received - left) {
             taken.add(waiting.removeFirst());

@@ -9,12 +9,12 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
  * little compared with TLS.
  */
 final class UnpooledBuffers {
-    /** Up to here, the objects of a buffer outside the heap would take about as much of it. */
+    /** Up to this size, a direct buffer's own objects would use about as much heap as the data. */
     private static final int HEAP_BYTES = 512;
 
     private UnpooledBuffers() {}
 
-    /** An empty one for exactly so many bytes. */
+    /** Returns an empty buffer with exactly this capacity. */
     static ByteBuf buffer(int bytes) {
         return bytes <= HEAP_BYTES
                 ? Unpooled.buffer(bytes, bytes)

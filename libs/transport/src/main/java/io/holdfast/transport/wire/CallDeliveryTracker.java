@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * done) from Unknown. Part of every channel of {@code GrpcTls}.
  */
 public final class CallDeliveryTracker implements ClientInterceptor {
-    /** Has no state of its own. */
     public CallDeliveryTracker() {}
 
     @Override

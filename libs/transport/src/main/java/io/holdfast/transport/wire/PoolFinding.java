@@ -19,7 +19,7 @@ public record PoolFinding(String node, boolean silent) {
         return "storage " + node + OF_POOL + (silent ? SILENT + ". " : " ") + detail;
     }
 
-    /** Empty for a finding about a site's whole store. */
+    /** Parses a finding about a pool member. Returns empty for one about a site's whole store. */
     public static Optional<PoolFinding> parse(String text) {
         return START.matcher(text)
                 .results()

@@ -12,13 +12,12 @@ public abstract sealed class RemoteException extends IOException {
         super(message, cause);
     }
 
-    /** Certainly not done. Fix the request, the mode or the certificate; see {@link #code()}. */
+    /** The request was rejected and had no effect. Fix the request, the mode or the certificate; see {@link #code()}. */
     public static final class Refused extends RemoteException {
         private final ErrorDetail.Code code;
         private final String next;
         private final @Nullable Epoch maxEpoch;
 
-        /** A refusal as the server worded it. */
         public Refused(
                 ErrorDetail.Code code,
                 String message,
@@ -31,12 +30,12 @@ public abstract sealed class RemoteException extends IOException {
             this.maxEpoch = maxEpoch;
         }
 
-        /** Why, for a program. */
+        /** Returns the machine-readable reason. */
         public ErrorDetail.Code code() {
             return code;
         }
 
-        /** What to do next, for a person; may be empty. */
+        /** Returns what the user should do next; may be empty. */
         public String next() {
             return next;
         }
@@ -52,31 +51,29 @@ public abstract sealed class RemoteException extends IOException {
         }
     }
 
-    /** Certainly not done, and may work later: wait, bounded, and try again. */
+    /** The request had no effect, but may succeed later. Retry for a limited time. */
     public static final class Unavailable extends RemoteException {
         private static final String NOT_SENT = "Cannot connect: ";
 
-        /** Tells what could not be reached, or what it said. */
         public Unavailable(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
 
-        /** The server was not reached at all; {@code why} in the words of the transport. */
+        /** Returns the failure for a request that never reached the server, with the transport's reason. */
         static Unavailable notSent(String why, @Nullable Throwable cause) {
             return new Unavailable(NOT_SENT + why, cause);
         }
 
-        /** Whether the message is the server's own; else it was not reached. */
+        /** Whether the server itself reported this, rather than being unreachable. */
         public boolean fromServer() {
             return !String.valueOf(getMessage()).startsWith(NOT_SENT);
         }
     }
 
-    /** May have been done: read back, or retry with the same operation id. */
+    /** The request may or may not have taken effect. Read the state back, or retry with the same operation id. */
     public static final class Unknown extends RemoteException {
         private final @Nullable String said;
 
-        /** Tells what was asked, and how the answer got lost. */
         public Unknown(String message, @Nullable Throwable cause) {
             this(message, cause, null);
         }
@@ -86,7 +83,7 @@ public abstract sealed class RemoteException extends IOException {
             this.said = said;
         }
 
-        /** The words in which the server has answered that it failed; empty when its answer got lost. */
+        /** Returns the server's error message; empty if its response was lost. */
         public Optional<String> said() {
             return Optional.ofNullable(said);
         }

@@ -39,10 +39,10 @@ import org.slf4j.LoggerFactory;
  * </table>
  */
 public final class RpcErrors {
-    /** Why a roaming agent cannot be called. */
+    /** The error text for a roaming agent that is not connected. */
     public static final String AWAY = "it roams, and is not connected";
 
-    /** Why a roaming agent cannot be called, if waiting for it would not help. */
+    /** The error text for a roaming agent that this node rejects, so waiting would not help. */
     public static final String NOT_ADMITTED = "it roams, and this node refuses its connection";
 
     /** The trailer that holds an {@link ErrorDetail}. */
@@ -61,11 +61,10 @@ public final class RpcErrors {
     private RpcErrors() {}
 
     /**
-     * A status to throw or send from a handler.
+     * Returns an error to throw or send from a handler.
      *
-     * @param message what happened, to which thing
-     * @param next what to do next; may be empty
-     * @param maxEpoch with STALE_EPOCH: the highest epoch accepted
+     * @param advice what the user should do next; may be empty
+     * @param maxEpoch for STALE_EPOCH, the highest accepted epoch
      */
     public static StatusRuntimeException status(
             ErrorDetail.Code code, String message, String next, @Nullable Epoch maxEpoch) {
@@ -84,10 +83,7 @@ public final class RpcErrors {
         return status(ErrorDetail.Code.REFUSED, message, next, null);
     }
 
-    /**
-     * The status for what a handler caught: stale epochs, malformed values, store errors. What it does
-     * not know becomes UNKNOWN without detail, so that the caller reads it as Unknown.
-     */
+    /** Maps a handler's exception to a status. An unrecognised one becomes UNKNOWN without detail, meaning an unknown outcome. */
     public static StatusRuntimeException fromHandler(Throwable thrown) {
         return switch (thrown) {
             case StatusRuntimeException e -> e;
@@ -120,7 +116,7 @@ public final class RpcErrors {
                             "Repair it from the other site: holdfast verify --heal",
                             null);
             default -> {
-                log.warn("A handler failed in a way that its caller will read as unknown", thrown);
+                log.warn("An RPC handler failed unexpectedly; its caller sees an unknown outcome", thrown);
                 yield Status.UNKNOWN
                         .withDescription(ErrorText.of(thrown))
                         .withCause(thrown)
@@ -129,7 +125,7 @@ public final class RpcErrors {
         };
     }
 
-    /** What a failed call means to its caller. */
+    /** Classifies a failed call as refused, unavailable or unknown. */
     public static RemoteException of(Throwable thrown) {
         if (thrown instanceof RemoteException already) {
             return already;
@@ -153,7 +149,7 @@ public final class RpcErrors {
         return of(status, trailers, thrown);
     }
 
-    /** What a call that closed with this status and these trailers means to its caller. */
+    /** Classifies a call's closing status and trailers as refused, unavailable or unknown. */
     public static RemoteException of(
             Status status, @Nullable Metadata trailers, @Nullable Throwable cause) {
         byte[] encoded = trailers == null ? null : trailers.get(DETAIL);
@@ -190,7 +186,7 @@ public final class RpcErrors {
                     new RemoteException.Unknown(
                             "Outcome unknown, the request may have been done: " + text,
                             cause,
-                            // What the transport makes up has a cause.
+                            // A status created locally by the transport has a cause.
                             status.getCode() == Status.Code.UNKNOWN && status.getCause() == null
                                     ? status.getDescription()
                                     : null);
@@ -212,7 +208,7 @@ public final class RpcErrors {
                                 .build()
                                 .toByteArray());
             } catch (InvalidProtocolBufferException e) {
-                // Nobody could read it.
+                // An unreadable detail is dropped.
             }
         }
         String text = status.getDescription();
@@ -257,7 +253,7 @@ public final class RpcErrors {
         }
     }
 
-    /** Certificates are judged before any request leaves: what fails there was not done. */
+    /** Maps a certificate failure to a refusal, since it occurs before any request is sent. Returns null for other failures. */
     private static @Nullable RemoteException ofTls(
             @Nullable Throwable status, @Nullable Throwable cause) {
         SSLException alert = null;

@@ -19,7 +19,6 @@ import java.util.function.Supplier;
 
 /** Converts values to and from their wire form. */
 public final class WireCodec {
-    /** The protocol version that this program speaks. */
     public static final int PROTOCOL = 2;
 
     /** The largest message, in bytes: a 4 MiB chunk and its seal exceed gRPC's default. */
@@ -37,10 +36,10 @@ public final class WireCodec {
     }
 
     /**
-     * Reads 16 bytes.
+     * Decodes a 16-byte UUID.
      *
-     * @param what names the field in the message of the exception
-     * @throws FormatException for another length
+     * @param field the field's name, for the error message
+     * @throws FormatException for any other length
      */
     public static UUID uuid(ByteString bytes, String what) {
         if (bytes.size() != 16) {
@@ -50,7 +49,7 @@ public final class WireCodec {
         return new UUID(buffer.getLong(), buffer.getLong());
     }
 
-    /** UUIDs one after the other. */
+    /** Encodes UUIDs by concatenation. */
     public static ByteString uuids(Collection<UUID> ids) {
         ByteBuffer bytes = ByteBuffer.allocate(Math.multiplyExact(ids.size(), 16));
         ids.forEach(id ->
@@ -88,7 +87,7 @@ public final class WireCodec {
         return ChunkId.of(bytes.toByteArray());
     }
 
-    /** Ids one after the other. */
+    /** Encodes chunk ids by concatenation. */
     public static ByteString bytes(List<ChunkId> ids) {
         byte[] bytes = new byte[Math.multiplyExact(ids.size(), ChunkId.BYTES)];
         int at = 0;
@@ -134,7 +133,7 @@ public final class WireCodec {
         return BitSet.valueOf(bytes.toByteArray());
     }
 
-    /** What a new piece is ordered to say of itself; its size is 0. */
+    /** Returns the catalog record that an order specifies for a new piece, with a size of 0. */
     public static CatalogRecord record(UUID piece, PieceFields fields) {
         return new CatalogRecord(
                 piece,
@@ -151,7 +150,7 @@ public final class WireCodec {
                 fields.getOptionalMap());
     }
 
-    /** A context: first field of every request. */
+    /** Builds the context that is the first field of every request. */
     public static RequestContext context(UUID cluster, Epoch epoch, UUID operation) {
         return RequestContext.newBuilder()
                 .setCluster(bytes(cluster))
@@ -171,7 +170,7 @@ public final class WireCodec {
         return context(cluster, epoch, UUID.randomUUID());
     }
 
-    /** Contexts with a new operation id each, in the epoch that {@code epoch} says at that time. */
+    /** Returns a supplier of contexts, each with a new operation id and the then current epoch. */
     public static Supplier<RequestContext> contexts(UUID cluster, Supplier<Epoch> epoch) {
         return () -> context(cluster, epoch.get());
     }
