@@ -7,14 +7,14 @@ import java.net.NetworkInterface;
 
 /** Chooses the bind address of a process that others reach by host name. */
 public final class BindAddressChooser {
-    /** What Debian's {@code /etc/hosts} gives a machine's own name; nobody else gets there by it. */
+    /** Debian's {@code /etc/hosts} maps the machine's own name to this address, which other machines cannot reach. */
     private static final String OWN_NAME = "127.0.1.1";
 
     private BindAddressChooser() {}
 
     /**
-     * The host to bind: an IP address as it is, and a name where it means an address of this machine. A name that
-     * means another one here (behind NAT, or {@code 127.0.1.1}) stands for all addresses. May ask DNS.
+     * Returns the host to bind: the advertised one if it is an IP address or resolves to a local address, and otherwise (behind
+     * NAT, or for {@code 127.0.1.1}) the wildcard address. May query DNS.
      */
     public static String host(String reachedAt) {
         if (Endpoint.ofAddress(reachedAt).isPresent()) {
@@ -23,7 +23,7 @@ public final class BindAddressChooser {
         try {
             return isOwn(InetAddress.getByName(reachedAt)) ? reachedAt : "0.0.0.0";
         } catch (IOException e) {
-            return reachedAt; // whoever binds it says that it is unknown
+            return reachedAt; // binding will report the unknown host
         }
     }
 

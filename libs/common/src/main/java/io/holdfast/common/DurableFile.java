@@ -15,17 +15,17 @@ import java.util.Set;
 
 /** Writes small files atomically and durably: after a power loss, a file has either its old or its new content. */
 public final class DurableFile {
-    /** The JDK copies what is written into native memory, and each thread keeps the largest such buffer. */
+    /** Bounds native memory: the JDK copies each write into a direct buffer, and each thread keeps its largest. */
     private static final int AT_ONCE = 256 << 10;
 
     private DurableFile() {}
 
-    /** Temporary file, fsync, rename, fsync of the folder. Durable when this returns. */
+    /** Replaces a file atomically: writes and fsyncs a temporary file, renames it, and fsyncs the folder. */
     public static void write(Path file, byte[] bytes) throws IOException {
         writeAs(file, bytes);
     }
 
-    /** The same for a secret: only its owner may read the file, from the first byte on. */
+    /** Like {@link #write}, but the file is readable only by its owner from the moment it is created. */
     public static void writePrivate(Path file, byte[] bytes) throws IOException {
         writeAs(
                 file,
@@ -36,7 +36,7 @@ public final class DurableFile {
     private static void writeAs(Path file, byte[] bytes, FileAttribute<?>... attributes)
             throws IOException {
         Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-        Files.deleteIfExists(temporary); // of a process that died
+        Files.deleteIfExists(temporary); // left by a crashed process
         try (FileChannel channel =
                 FileChannel.open(
                         temporary,
@@ -62,7 +62,7 @@ public final class DurableFile {
         syncParent(file);
     }
 
-    /** Makes the name of a file or folder durable. */
+    /** Fsyncs the parent folder, so that the directory entry is durable. */
     public static void syncParent(Path file) throws IOException {
         Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
@@ -70,7 +70,7 @@ public final class DurableFile {
         }
     }
 
-    /** Makes the names in a folder durable. A file system in memory has nothing to do for that. */
+    /** Fsyncs a folder. Does nothing on an in-memory file system. */
     public static void syncFolder(Path folder) throws IOException {
         if (!folder.getFileSystem().equals(FileSystems.getDefault())) {
             return;

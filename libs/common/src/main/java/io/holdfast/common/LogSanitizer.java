@@ -10,17 +10,17 @@ public final class LogSanitizer {
 
     private LogSanitizer() {}
 
-    /** With a space in the place of each sign that does not show itself, and of half a sign, as a cut leaves. */
+    /** Replaces control and invisible characters, and unpaired surrogates left by truncation, with spaces. */
     public static String of(String text) {
         return UNSEEN.matcher(text).replaceAll(" ");
     }
 
-    /** The same, of at most so many characters and three dots. */
+    /** Sanitizes text, and truncates it to {@code maxChars} plus an ellipsis. */
     public static String of(String text, int most) {
         return of(text.length() <= most ? text : text.substring(0, most) + "...");
     }
 
-    /** Whether a sign begins a line or turns the reading direction, without a picture of its own. */
+    /** Whether the code point is a Unicode line or paragraph separator, or a bidirectional control. */
     public static boolean turns(int c) {
         return c >= 0x2028 && c <= 0x202e || c >= 0x2066 && c <= 0x2069;
     }

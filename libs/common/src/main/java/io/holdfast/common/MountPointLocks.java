@@ -25,13 +25,13 @@ public final class MountPointLocks {
     private MountPointLocks() {}
 
     /**
-     * Waits for a turn, which ends when it is closed or this process dies.
+     * Acquires the lock, which is held until it is closed or this process dies.
      *
-     * @param lock the file that stands for the mount point among the agent and its children; made when missing
-     * @param checkCancelled throws to end the wait
+     * @param lockFile represents the mount point for the agent and its child processes; created if missing
+     * @param checkCancelled throws to abort the wait
      */
     public static Closeable take(Path lock, Runnable checkCancelled) throws IOException {
-        // A lock of a file is the whole process's, so its threads take turns first.
+        // File locks are per process, so first exclude this process's other threads.
         Semaphore free = TURNS.computeIfAbsent(lock, _ -> new Semaphore(1, true));
         while (!Uninterruptibles.tryAcquireUninterruptibly(free, POLL)) {
             checkCancelled.run();

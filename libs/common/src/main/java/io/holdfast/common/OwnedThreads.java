@@ -20,7 +20,7 @@ public final class OwnedThreads implements AutoCloseable {
                 work.run();
             });
         } catch (RejectedExecutionException closed) {
-            // Another thread of the component has not noticed yet.
+            // The caller has not yet noticed that the component is closed.
         }
     }
 

@@ -11,9 +11,9 @@ public final class PathEscaper {
     private PathEscaper() {}
 
     /**
-     * For people, and for {@link #readings}: UTF-8. Bytes that are not, and signs that a terminal obeys or
-     * that turn the reading direction, are spelled {@code \\x0a}. A backslash is {@code \\x5c} only where it
-     * would begin such a spelling by itself, so that {@code dev-sd\\x2d1} stays as it is.
+     * Decodes a path as UTF-8 for display; {@link #readings} reverses it. Invalid bytes, control characters and bidirectional
+     * controls are escaped as in {@code \\x0a}. A backslash becomes {@code \\x5c} only where it would otherwise start such an
+     * escape, so {@code dev-sd\\x2d1} is unchanged.
      */
     public static String of(byte[] bytes) {
         StringBuilder text = new StringBuilder(bytes.length);
@@ -49,7 +49,7 @@ public final class PathEscaper {
         return read.size() == exact.length ? List.of(exact) : List.of(read.toByteArray(), exact);
     }
 
-    /** The byte that is spelled {@code \\x0a} here; -1 for none, also where it needs no such spelling. */
+    /** Returns the byte escaped at this offset, or -1 if there is no escape or its byte would not need one. */
     private static int spelled(byte[] text, int at) {
         if (text[at] != '\\' || at + 3 >= text.length || text[at + 1] != 'x') {
             return -1;
@@ -62,7 +62,6 @@ public final class PathEscaper {
                 : -1;
     }
 
-    /** How many bytes the sign has that begins with this one. */
     private static int length(byte first) {
         return first >= 0 ? 1 : (first & 0xe0) == 0xc0 ? 2 : (first & 0xf0) == 0xe0 ? 3 : 4;
     }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * {@value #MAX_ALARMS}, evicting the least recently raised. New alarms are logged immediately, repeats once a minute. Thread-safe.
  */
 public final class SecurityAlarmLog implements SecurityAlarmSink {
-    /** How many subjects and kinds are kept. */
+    /** The maximum number of distinct subject and kind pairs. */
     public static final int MAX_ALARMS = 256;
 
     private static final Logger log = LoggerFactory.getLogger(SecurityAlarmLog.class);
@@ -31,13 +31,11 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
     private final Map<Key, Kept> kept = new HashMap<>();
 
     /**
-     * What happened repeatedly.
+     * All occurrences of one kind of alarm about one subject.
      *
-     * @param subject who did it
-     * @param kind what it was
-     * @param count how many times
-     * @param last when the last time
-     * @param message of the last time
+     * @param subject the peer that caused it
+     * @param last the time of the latest occurrence
+     * @param message the message of the latest occurrence
      */
     public record Alarm(String subject, String kind, long count, Instant last, String message) {
         private Alarm plus(Alarm other) {
@@ -59,12 +57,11 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
         }
     }
 
-    /** Keeps subjects as they are given. */
     public SecurityAlarmLog(InstantSource clock) {
         this(clock, subject -> subject);
     }
 
-    /** @param names makes of a subject what people call it */
+    /** @param displayNames maps a subject to its display name */
     public SecurityAlarmLog(InstantSource clock, UnaryOperator<String> names) {
         this.clock = clock;
         this.names = names;
@@ -85,7 +82,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
         }
     }
 
-    /** @return for how many the log must speak now; 0 for none */
+    /** Records an occurrence, and returns how many occurrences to log now; 0 while logging is suppressed. */
     private synchronized long count(Key key, String message) {
         Instant now = clock.instant();
         @Nullable Kept known = kept.get(key);
@@ -110,12 +107,12 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
         return told;
     }
 
-    /** What is kept, the newest first. */
+    /** Returns the retained alarms, newest first. */
     public synchronized List<Alarm> alarms() {
         return sum(kept.values().stream().map(k -> k.alarm));
     }
 
-    /** Those of several processes as one: for each subject and kind all times, and the last. The newest first. */
+    /** Merges the alarms of several processes by subject and kind, summing their counts. Returns the newest first. */
     public static List<Alarm> sum(Stream<Alarm> alarms) {
         return alarms
                 .collect(Collectors.toMap(a -> new Key(a.subject(), a.kind()), a -> a, Alarm::plus))
@@ -129,7 +126,7 @@ public final class SecurityAlarmLog implements SecurityAlarmSink {
                 .toList();
     }
 
-    /** What peers say may be in it: one line, of bounded length. */
+    /** Reduces text, which may come from a peer, to one line of bounded length. */
     private static String plain(String text) {
         return LogSanitizer.of(text, MAX_TEXT);
     }

@@ -15,7 +15,7 @@ public interface SecurityAlarmSink {
     /** An epoch from a peer that may not announce one. */
     String FOREIGN_EPOCH = "foreign-epoch";
 
-    /** A session with a storage without a ticket that allows it, or beyond what its ticket allows. */
+    /** A storage session that has no valid ticket, or exceeds what its ticket allows. */
     String TICKET = "ticket";
 
     /** An agent uploaded something that is not a frame, or a frame that it may not send that way. */
@@ -33,9 +33,9 @@ public interface SecurityAlarmSink {
     /**
      * Raises an alarm.
      *
-     * @param subject who did it: {@code client victim}, {@code node d1}, or the URI of a certificate
-     * @param kind few words of small letters joined by hyphens, from a fixed set: what it was
-     * @param message what happened, to which thing, for a person
+     * @param subject the offender: {@code client victim}, {@code node d1}, or the URI of a certificate
+     * @param kind a lower-case, hyphenated category from a fixed set
+     * @param message a human-readable description
      */
     void raise(String subject, String kind, String message);
 }

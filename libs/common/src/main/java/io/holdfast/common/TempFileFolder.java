@@ -19,7 +19,7 @@ public final class TempFileFolder {
         return new TempFileFolder(Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    /** Opens an empty file of mode 600 that has no name. */
+    /** Opens a new file with mode 600 and unlinks it, so that it disappears when closed. */
     public RandomAccessFile newFile() throws IOException {
         Path file = Files.createTempFile(path, "scratch-", "");
         try {
@@ -29,7 +29,6 @@ public final class TempFileFolder {
         }
     }
 
-    /** Its path. */
     @Override
     public String toString() {
         return path.toString();

@@ -9,10 +9,7 @@ public final class TerminalEscaper {
 
     private TerminalEscaper() {}
 
-    /**
-     * Text that only shows itself. File names and what agents say may hold signs that a terminal obeys, or that
-     * turn the reading direction: those are shown as {@code \\x1b} or {@code \\u202e}. Line feeds stay.
-     */
+    /** Escapes the control and bidirectional characters in untrusted text, as in {@code \\x1b}. Line feeds are kept. */
     public static String harmless(String text) {
         if (isPlain(text)) {
             return text;
@@ -31,7 +28,7 @@ public final class TerminalEscaper {
         return safe.toString();
     }
 
-    /** As nearly all text is; a list of clients has a hundred thousand cells. */
+    /** The fast path for nearly all text; a table of clients can have 100,000 cells. */
     private static boolean isPlain(String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
@@ -42,7 +39,7 @@ public final class TerminalEscaper {
         return true;
     }
 
-    /** One word of a POSIX shell. */
+    /** Quotes a word for a POSIX shell, if necessary. */
     public static String quoted(String word) {
         return PLAIN.matcher(word).matches()
                 ? word

@@ -21,18 +21,17 @@ public final class UnreadableFileExplainer {
     private UnreadableFileExplainer() {}
 
     /**
-     * Who may not read a file or folder, and the first folder on the way there that forbids it: {@code
-     * User holdfast may not read /srv/holdfast/node.yml: /srv/holdfast is 0700 root.} Empty when it may be
-     * read, or is not there.
+     * Explains why a path is unreadable, naming the first component that denies access: {@code User holdfast may not read
+     * /srv/holdfast/node.yml: /srv/holdfast is 0700 root.} Empty if the path is readable or does not exist.
      */
     public static Optional<String> denied(Path path) {
         return closed(path.toAbsolutePath(), MAX_LINKS).map(at -> sentence("read", path, at));
     }
 
     /**
-     * Passes what may be read, and what is not there.
+     * Accepts a path that is readable or does not exist.
      *
-     * @throws AccessDeniedException for {@link #explain}
+     * @throws AccessDeniedException otherwise; pass it to {@link #explain}
      */
     public static void requireReadable(Path path) throws AccessDeniedException {
         if (denied(path).isPresent()) {
@@ -40,7 +39,7 @@ public final class UnreadableFileExplainer {
         }
     }
 
-    /** What a shell means by {@code ~}: {@code $HOME}, and else this user's home folder. */
+    /** Returns the shell's {@code ~}: {@code $HOME}, or else this user's home folder. */
     public static Path home() {
         String named = System.getenv("HOME");
         return Path.of(
@@ -54,7 +53,7 @@ public final class UnreadableFileExplainer {
         return "root".equals(System.getProperty("user.name"));
     }
 
-    /** What was denied to whom, and by what; and how to become the user who owns that. */
+    /** Describes which user was denied access by which file or folder, and how to run as its owner. */
     public static String explain(AccessDeniedException denied) {
         Path path = Path.of(denied.getFile());
         Optional<Path> unread = closed(path.toAbsolutePath(), MAX_LINKS);
@@ -77,7 +76,7 @@ public final class UnreadableFileExplainer {
                         .formatted(owner, owner.equals("root") ? "sudo" : "sudo -u " + owner);
     }
 
-    /** What forbids to read a path: a folder on the way, or what stands at its end. */
+    /** Returns the first component of a path that denies read access, following symlinks. */
     private static Optional<Path> closed(Path path, int links) {
         Path at = path.getRoot();
         for (int i = 0; i < path.getNameCount(); i++) {
@@ -113,7 +112,7 @@ public final class UnreadableFileExplainer {
                     return false;
                 }
             }
-            // No pipe: to open it would wait for its other end.
+            // Regular files only: opening a pipe would block.
             if (Files.isRegularFile(end)) {
                 try (SeekableByteChannel _ = Files.newByteChannel(end)) {
                     return false;

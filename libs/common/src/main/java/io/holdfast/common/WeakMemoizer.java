@@ -11,17 +11,17 @@ import java.util.function.Predicate;
  * key, or neither is ever collected. Thread-safe; two threads may compute the same result.
  *
  * @param <K> compared by identity
- * @param <V> what is worked out
+ * @param <V> the computed result
  */
 public final class WeakMemoizer<K, V> {
     private final Map<K, V> known = new MapMaker().weakKeys().makeMap();
 
-    /** The result for a key. What {@code work} throws is not kept. */
+    /** Returns the cached result for a key, computing it if absent. Exceptions are not cached. */
     public V of(K key, Function<? super K, ? extends V> work) {
         return of(key, _ -> true, work);
     }
 
-    /** The same where it depends on more than its key: it is worked out anew unless it still {@code holds}. */
+    /** For results that depend on more than the key: also recomputes a cached result that fails {@code isValid}. */
     public V of(K key, Predicate<? super V> holds, Function<? super K, ? extends V> work) {
         V result = known.get(key);
         if (result == null || !holds.test(result)) {

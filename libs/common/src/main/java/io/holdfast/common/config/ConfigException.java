@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 /** A configuration that cannot be used, with every problem that was found. Nothing was started. */
 public final class ConfigException extends Exception {
 
-    /** With at least one problem of the file. */
+    /** Reports one or more problems in a file. */
     public ConfigException(String file, List<Problem> problems) {
         super(
                 problems.stream()
@@ -14,12 +14,12 @@ public final class ConfigException extends Exception {
                         .collect(Collectors.joining("\n")));
     }
 
-    /** With one problem, in this line of the file. */
+    /** Reports one problem at a line of a file. */
     public ConfigException(String file, int line, String message) {
         this(file, List.of(new Problem(line, message)));
     }
 
-    /** About what the configuration names, where the file itself is well. */
+    /** Reports a problem without a line number, such as one with something that the configuration refers to. */
     public ConfigException(String message) {
         super(message);
     }
@@ -28,7 +28,7 @@ public final class ConfigException extends Exception {
      * One problem.
      *
      * @param line 1-based
-     * @param message the key, what stands there, and the expected form
+     * @param message names the key, its value and the expected form
      */
     public record Problem(int line, String message) {}
 

@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * A {@code portal.yml}.
+ * The contents of {@code portal.yml}.
  *
- * @param listen where browsers reach the portal
- * @param identity its folder of keys
- * @param https the folder that may hold the company's certificate for browsers
- * @param nodes the REST API of some nodes of both sites; they tell of the others
- * @param data the folder of its embedded database
- * @param mariaDb there when that has its statistics instead
+ * @param listen the address for browsers
+ * @param identity the folder of the portal's keys
+ * @param https the folder that may hold the company's HTTPS certificate
+ * @param nodes the REST endpoints of some nodes at both sites, through which the others are discovered
+ * @param data the folder of the embedded database
+ * @param mariaDb if present, stores the statistics instead of the embedded database
  */
 public record PortalConfig(
         Endpoint listen,
@@ -29,24 +29,22 @@ public record PortalConfig(
         List<Endpoint> nodes,
         Path data,
         Optional<MariaDb> mariaDb) {
-    /** Property that the beans of the portal require. */
+    /** The property that enables the portal's beans. */
     public static final String ENABLED = "holdfast.portal";
 
-    /** A database of the portal's own; the first line of the file is the user's password. */
+    /** The portal's own database. The first line of {@code passwordFile} is the password. */
     public record MariaDb(String url, String user, Path passwordFile) {}
 
-    /** The default port of a portal. */
     public static final int PORT = 8686;
 
     private static final String ADDRESS = "HOST:PORT";
     private static final int MOST_BYTES = 64 << 10;
 
-    /** Copies the list. */
     public PortalConfig {
         nodes = List.copyOf(nodes);
     }
 
-    /** The text of a new one. */
+    /** Returns the text of a new {@code portal.yml}. */
     public static String print(Endpoint listen, List<Endpoint> nodes) {
         return "# The data owners' portal. A certificate for browsers goes into the folder https: cert.pem and key.pem.\n"
                 + "listen: '"
@@ -55,7 +53,11 @@ public record PortalConfig(
                 + nodes.stream().map(node -> "  - '" + node + "'\n").collect(Collectors.joining());
     }
 
-    /** Reads a file; its paths count from its folder. @throws ConfigException with all that is wrong in it */
+    /**
+     * Reads a configuration file. Relative paths are resolved against its folder.
+     *
+     * @throws ConfigException listing all problems
+     */
     public static PortalConfig load(Path file) throws IOException, ConfigException {
         if (Files.size(file) > MOST_BYTES) {
             throw new ConfigException(

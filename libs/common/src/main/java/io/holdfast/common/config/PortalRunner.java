@@ -5,9 +5,9 @@ import java.io.IOException;
 /** The implementation of {@code holdfast portal}. Found by {@link java.util.ServiceLoader}. */
 public interface PortalRunner {
     /**
-     * Runs a portal until it is told to end.
+     * Runs the portal until it is stopped.
      *
-     * @throws IOException when it could not start: the message says what, to which thing, what next
+     * @throws IOException with a message for the user if it cannot start
      */
     void run(PortalConfig config) throws IOException, InterruptedException;
 }

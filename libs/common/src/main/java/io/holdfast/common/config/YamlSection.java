@@ -74,12 +74,12 @@ public final class YamlSection {
     }
 
     /**
-     * The top of a document. Only its nodes are composed, and never objects made of them.
+     * Parses a document's root mapping. Only composes YAML nodes; never instantiates objects from them.
      *
-     * @param file named in errors
-     * @param what it should have, for one that has no keys at all
-     * @param problems get what is wrong below; the caller throws them
-     * @throws ConfigException when it is no YAML, or no mapping
+     * @param file the name to use in errors
+     * @param expected describes the expected keys, for a document that has none
+     * @param problems collects all further problems, which the caller must throw
+     * @throws ConfigException if the text is not YAML, or not a mapping
      */
     public static YamlSection read(
             String file, String text, String what, List<ConfigException.Problem> problems)
@@ -164,7 +164,7 @@ public final class YamlSection {
         }
     }
 
-    /** Programs that write YAML also wrap a single value, but only a long one. */
+    /** Whether a multi-line value looks like list items joined by mistake, rather than a long value wrapped by a YAML writer. */
     private static boolean isJoined(ScalarNode scalar) {
         int breaks = scalar.getEndMark().getLine() - scalar.getStartMark().getLine();
         int width =
@@ -176,27 +176,27 @@ public final class YamlSection {
                 && (width <= breaks * WRAP_COLUMN || scalar.getValue().contains(" /"));
     }
 
-    /** The keys, in the order in which they stand there. */
+    /** Returns the keys in document order. */
     public List<String> keys() {
         return List.copyOf(values.keySet());
     }
 
-    /** Whether a key stands there with nothing after it. */
+    /** Whether the key is present with an empty value. */
     public boolean isBlank(String key) {
         return values.get(key) instanceof ScalarNode scalar && scalar.getValue().isBlank();
     }
 
-    /** Leaves a key out: it is known, and not wanted. */
+    /** Ignores a key, so that it is not reported as unknown. */
     public void skip(String key) {
         asked.add(key);
     }
 
-    /** Whether a key has a list. */
+    /** Whether the key's value is a list. */
     public boolean isList(String key) {
         return values.get(key) instanceof SequenceNode;
     }
 
-    /** Whether a key has keys below it. */
+    /** Whether the key's value is a nested mapping. */
     public boolean isSection(String key) {
         return values.get(key) instanceof MappingNode;
     }
@@ -209,7 +209,7 @@ public final class YamlSection {
         problems.add(new ConfigException.Problem(where, message));
     }
 
-    /** Reports something about a key that was read. */
+    /** Records a problem at the line of a key. */
     public void problem(String key, String message) {
         problem(lineOf(key), path + key + ": " + message);
     }
@@ -224,7 +224,7 @@ public final class YamlSection {
         return values.containsKey(key);
     }
 
-    /** The text of a key, or empty: absent (reported when required) or not a text (reported). */
+    /** Returns a key's scalar value, or empty. Records a problem if it is blank, not a scalar, or required but missing. */
     public Optional<String> text(String key, boolean required, String expected) {
         asked.add(key);
         Node node = values.get(key);
@@ -245,7 +245,7 @@ public final class YamlSection {
         return Optional.of(scalar.getValue());
     }
 
-    /** A text that a function understands; what it refuses is reported with the expected form. */
+    /** Parses a key's value with {@code reader}. If that returns empty, records a problem naming the expected form. */
     public <T> Optional<T> value(
             String key, boolean required, String expected, Function<String, Optional<T>> reader) {
         Optional<String> text = text(key, required, expected);
@@ -281,7 +281,7 @@ public final class YamlSection {
                 .orElse(otherwise);
     }
 
-    /** A list of texts; what is wrong in it is reported at its own line. */
+    /** Returns a list of strings. Each invalid item is reported at its own line. */
     public List<String> list(
             String key, boolean required, String expected, Function<String, Boolean> good) {
         asked.add(key);
@@ -333,7 +333,7 @@ public final class YamlSection {
         return new YamlSection(path + key + ".", lineOf(key), null, problems);
     }
 
-    /** Reports the keys that nobody asked for. Call it last. */
+    /** Reports every key that has not been read. Call this last. */
     public void end() {
         for (String key : values.keySet()) {
             if (!asked.contains(key)) {
