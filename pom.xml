@@ -14,11 +14,11 @@
     <module>node-api</module>
     <module>libs/common</module>
     <module>libs/chunk-store</module>
-    <module>server/object-store</module>
-    <module>server/azure-store</module>
+    <module>libs/object-store</module>
+    <module>libs/azure-store</module>
     <module>libs/transport</module>
     <module>libs/storage-client</module>
-    <module>server/storage-service</module>
+    <module>libs/storage-service</module>
     <module>server/site-grid</module>
     <module>libs/method-api</module>
     <module>libs/methods</module>

@@ -141,7 +141,7 @@ class Cluster:
             "s3", f"{home}/bin/java" if home else "java", "-Xmx256m",
             "-XX:+UseSerialGC", *JAVA_OPTIONS,
             "-jar",
-            self.checkout / "server/object-store/target/server/s3proxy.jar",
+            self.checkout / "libs/object-store/target/server/s3proxy.jar",
             "--properties", ROOT / "s3/server.properties")
         self.wait("the S3 server", lambda: listens("127.0.0.1", S3_PORT))
 

@@ -40,7 +40,7 @@ public enum PlantedBug {
             case NO_EPOCH_CHECK ->
                     List.of(
                             new SourcePatch(
-                                    "server/storage-service",
+                                    "libs/storage-service",
                                     "storage/service/StorageService.java",
                                     "check.accept(",
                                     "check.acceptStale("));

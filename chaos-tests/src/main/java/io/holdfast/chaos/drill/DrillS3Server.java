@@ -51,7 +51,7 @@ final class DrillS3Server {
 
     /** Returns the path of the S3Proxy jar in a built checkout. */
     static Path server(String home) {
-        return Path.of(home, "server/object-store/target/server/s3proxy.jar");
+        return Path.of(home, "libs/object-store/target/server/s3proxy.jar");
     }
 
     /** Starts the server, and gives each store a prefix, before its node starts. */
