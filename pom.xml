@@ -39,7 +39,7 @@
     <module>server/console</module>
     <module>cluster-node</module>
     <module>chaos-tests</module>
-    <module>chaos-harness</module>
+    <module>chaos-tests/harness</module>
   </modules>
 
   <properties>

@@ -25,7 +25,7 @@ record MavenModule(Path folder) {
     /** The modules of the product. */
     static List<MavenModule> all() throws IOException {
         return select(ROOT, "/project/modules/module").stream()
-                .filter(path -> !path.equals(HARNESS))
+                .filter(path -> !path.startsWith("chaos-tests/"))
                 .map(path -> new MavenModule(ROOT.resolve(path)))
                 .toList();
     }

@@ -5,6 +5,7 @@
     <groupId>io.holdfast</groupId>
     <artifactId>holdfast</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>chaos-harness</artifactId>
   <description>The Jepsen-style harness behind ops/chaos: workloads, faults, checkers and planted bugs. Never shipped.</description>
