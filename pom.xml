@@ -37,6 +37,7 @@
     <module>server/sign-in</module>
     <module>cli</module>
     <module>server/console</module>
+    <module>server/drill</module>
     <module>cluster-node</module>
     <module>chaos-tests</module>
     <module>chaos-tests/harness</module>
@@ -177,6 +178,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>drill</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId><version>${project.version}</version><type>test-jar</type></dependency>

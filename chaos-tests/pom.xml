@@ -7,7 +7,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>chaos-tests</artifactId>
-  <description>Drives a whole cluster from outside: the drill, fault injection, integration tests</description>
+  <description>Drives a whole cluster from outside: fault injection and integration tests. Never shipped.</description>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
@@ -18,6 +18,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>drill</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>

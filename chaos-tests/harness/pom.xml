@@ -14,6 +14,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chaos-tests</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>drill</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>

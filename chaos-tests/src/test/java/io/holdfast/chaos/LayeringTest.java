@@ -3,6 +3,7 @@ package io.holdfast.chaos;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -538,16 +539,12 @@ class LayeringTest {
     void theCheckersShareNoCodeWithTheProduct() {
         noClasses()
                 .that()
-                .resideInAnyPackage(in("chaos.compare"), in("chaos.workload"), in("chaos.fault"))
+                .resideInAnyPackage(in("drill.tree"), in("chaos.fault"))
                 .should()
                 .dependOnClassesThat(
                         resideInAPackage("io.holdfast..")
-                                .and(
-                                        not(
-                                                resideInAnyPackage(
-                                                        in("chaos.compare"),
-                                                        in("chaos.workload"),
-                                                        in("chaos.fault")))))
+                                .and(not(resideInAnyPackage(in("drill.tree"), in("chaos.fault"))))
+                                .and(not(simpleName("SystemCommand"))))
                 .because("a mistake made twice by the same code would compare as equal")
                 .check(product);
     }
@@ -556,7 +553,7 @@ class LayeringTest {
     void theDrillSeesTheClusterFromOutside() {
         noClasses()
                 .that()
-                .resideInAPackage(in("chaos"))
+                .resideInAnyPackage(in("drill"), in("chaos"))
                 .should()
                 .dependOnClassesThat(
                         resideInAPackage("io.holdfast..")
@@ -564,6 +561,7 @@ class LayeringTest {
                                         not(
                                                 resideInAnyPackage(
                                                         in("chaos"),
+                                                        in("drill"),
                                                         "io.holdfast.node.cli",
                                                         "io.holdfast.node.api",
                                                         in("standard"),
@@ -573,7 +571,7 @@ class LayeringTest {
 
         noClasses()
                 .that()
-                .resideInAPackage(in("chaos"))
+                .resideInAnyPackage(in("drill"), in("chaos"))
                 .and()
                 .doNotHaveSimpleName("StoreDifference")
                 .should()
@@ -586,17 +584,17 @@ class LayeringTest {
     void nothingButTheCommandUsesTheChaos() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage(in("chaos"))
+                .resideOutsideOfPackages(in("drill"), in("chaos"))
                 .should()
-                .dependOnClassesThat(resideInAPackage(in("chaos")))
+                .dependOnClassesThat(resideInAnyPackage(in("drill"), in("chaos")))
                 .because("a program must run without the tools that break it")
                 .check(product);
     }
 
     @Test
-    void theChaosHarnessIsNeverShipped() throws IOException {
+    void noTestModuleIsShipped() throws IOException {
         for (MavenModule module : MavenModule.all()) {
-            assertThat(module.runtimeDependencies()).doesNotContain(MavenModule.HARNESS);
+            assertThat(module.runtimeDependencies()).doesNotContain("chaos-tests", "chaos-harness");
         }
         assertThat(product.containPackage("io.holdfast.harness.bug")).isFalse();
     }

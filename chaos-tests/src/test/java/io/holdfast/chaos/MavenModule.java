@@ -19,9 +19,6 @@ import org.xml.sax.SAXException;
 record MavenModule(Path folder) {
     private static final Path ROOT = Path.of("..");
 
-    /** The module with the planted bugs, which is in no package and on no other module's class path. */
-    static final String HARNESS = "chaos-harness";
-
     /** The modules of the product. */
     static List<MavenModule> all() throws IOException {
         return select(ROOT, "/project/modules/module").stream()

@@ -3,6 +3,7 @@ package io.holdfast.chaos.cluster;
 import io.holdfast.chaos.fault.ClockShift;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.fault.VirtualNetwork;
+import io.holdfast.drill.process.ClusterProcesses;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.holdfast.chaos.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.holdfast.drill.process.CliDriver;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.holdfast.chaos.fault;
 
+import io.holdfast.drill.process.SystemCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
-import io.holdfast.chaos.cluster.ClusterLayout;
-import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.cluster.NamespaceBackend;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
+import io.holdfast.drill.process.ClusterLayout;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.InProcessCli;
+import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Site;

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.PreflightView;

@@ -1,9 +1,9 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.holdfast.chaos.cluster.AotTraining;
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.node.api.ApiException;
 import java.io.IOException;
 import java.time.Duration;

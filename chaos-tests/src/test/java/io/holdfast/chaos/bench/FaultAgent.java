@@ -5,8 +5,8 @@ import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_void;
 
 import io.holdfast.catalog.CatalogDatabase;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;

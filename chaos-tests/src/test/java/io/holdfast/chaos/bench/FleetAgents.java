@@ -2,7 +2,7 @@ package io.holdfast.chaos.bench;
 
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.service.AgentServer;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.drill.process.ProgramCommandLines;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

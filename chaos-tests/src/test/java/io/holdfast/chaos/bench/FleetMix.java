@@ -1,6 +1,6 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.tree.TreeMutator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

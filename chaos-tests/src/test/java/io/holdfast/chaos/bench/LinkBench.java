@@ -1,17 +1,17 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.AotTraining;
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.chaos.cluster.ClusterBackend.Machine;
-import io.holdfast.chaos.cluster.ClusterLayout;
-import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.cluster.NamespaceBackend;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
-import io.holdfast.chaos.compare.TreeComparer;
-import io.holdfast.chaos.compare.TreeDigest;
 import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
+import io.holdfast.drill.process.ClusterLayout;
+import io.holdfast.drill.process.InProcessCli;
+import io.holdfast.drill.process.ProgramCommandLines;
+import io.holdfast.drill.tree.TreeComparer;
+import io.holdfast.drill.tree.TreeDigest;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Protection;
 import java.io.IOException;

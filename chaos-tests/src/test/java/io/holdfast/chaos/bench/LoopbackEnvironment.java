@@ -1,7 +1,7 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.ProgramCommandLines;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.drill.process.ProgramCommandLines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -1,13 +1,13 @@
 package io.holdfast.chaos.bench;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
-import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.InProcessCli;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
-import io.holdfast.chaos.cluster.ProgramLauncher;
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.InProcessCli;
+import io.holdfast.drill.process.ProgramCommandLines;
+import io.holdfast.drill.process.ProgramLauncher;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package io.holdfast.chaos.bench;
 
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.service.AgentServer;
-import io.holdfast.chaos.cluster.AotTraining;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;

@@ -1,10 +1,10 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.AotTraining;
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
+import io.holdfast.drill.process.ProgramCommandLines;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.NodeApi;

@@ -1,10 +1,10 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.chaos.cluster.AotTraining;
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.ProgramLauncher;
 import io.holdfast.chaos.vm.PrivateLibvirt;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.ProgramLauncher;
 import io.holdfast.node.api.JobView;
 import io.holdfast.standard.Site;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.holdfast.chaos.fault;
 
+import io.holdfast.drill.process.SystemCommand;
 import java.io.IOException;
 
 /** Drops the packets between two sites on loopback, each with one node, until it is closed. */

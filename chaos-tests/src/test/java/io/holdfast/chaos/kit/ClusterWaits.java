@@ -1,7 +1,7 @@
 package io.holdfast.chaos.kit;
 
-import io.holdfast.chaos.cluster.CliDriver.CommandFailed;
 import io.holdfast.common.Waits;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;

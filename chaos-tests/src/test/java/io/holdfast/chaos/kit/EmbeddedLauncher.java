@@ -2,8 +2,8 @@ package io.holdfast.chaos.kit;
 
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.service.AgentServer;
-import io.holdfast.chaos.cluster.ClusterProcesses;
-import io.holdfast.chaos.cluster.ProgramLauncher;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.ProgramLauncher;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.server.NodeServer;
 import io.holdfast.node.state.Timing;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.base.Stopwatch;
 import com.google.common.io.MoreFiles;
-import io.holdfast.chaos.cluster.InProcessCli;
+import io.holdfast.drill.process.InProcessCli;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;

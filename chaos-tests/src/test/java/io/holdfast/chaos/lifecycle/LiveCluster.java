@@ -1,8 +1,8 @@
 package io.holdfast.chaos.lifecycle;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.holdfast.chaos.cluster.ClusterProcesses;
 import io.holdfast.chaos.kit.EmbeddedLauncher;
+import io.holdfast.drill.process.ClusterProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

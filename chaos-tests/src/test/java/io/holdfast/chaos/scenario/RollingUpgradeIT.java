@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.cluster.ClusterBackend;
-import io.holdfast.chaos.compare.TreeDigest;
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.Result;
+import io.holdfast.drill.tree.TreeDigest;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.cli.ExitCode;
 import io.holdfast.standard.Release;

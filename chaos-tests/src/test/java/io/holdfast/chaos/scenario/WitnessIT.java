@@ -2,8 +2,8 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.Result;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.StatusView;

@@ -2,9 +2,9 @@ package io.holdfast.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.chaos.cluster.CliDriver;
-import io.holdfast.chaos.cluster.CliDriver.Result;
 import io.holdfast.chaos.cluster.ClusterBackend.ProgramExit;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.StatusView;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.holdfast.harness.cluster;
 
-import io.holdfast.chaos.cluster.CliDriver;
+import io.holdfast.drill.process.CliDriver;
 import io.holdfast.harness.history.OperationFailed;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.transport.wire.RemoteException;

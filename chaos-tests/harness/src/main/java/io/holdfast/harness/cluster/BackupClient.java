@@ -3,7 +3,7 @@ package io.holdfast.harness.cluster;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.harness.history.History;
 import io.holdfast.harness.history.Operation;
 import io.holdfast.harness.history.OperationFailed;

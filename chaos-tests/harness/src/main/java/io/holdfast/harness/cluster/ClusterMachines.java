@@ -1,11 +1,11 @@
 package io.holdfast.harness.cluster;
 
-import io.holdfast.chaos.cluster.AotTraining;
 import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.cluster.NamespaceBackend;
-import io.holdfast.chaos.cluster.ProgramCommandLines;
 import io.holdfast.chaos.fault.FaultUnavailable;
 import io.holdfast.chaos.fault.PowerLossDisk;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

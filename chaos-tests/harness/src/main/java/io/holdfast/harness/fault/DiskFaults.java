@@ -1,8 +1,8 @@
 package io.holdfast.harness.fault;
 
-import io.holdfast.chaos.cluster.CliDriver;
 import io.holdfast.chaos.cluster.ClusterBackend;
 import io.holdfast.chaos.fault.FileCorruptor;
+import io.holdfast.drill.process.CliDriver;
 import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.ClusterMachines;
 import io.holdfast.harness.cluster.RunContext;

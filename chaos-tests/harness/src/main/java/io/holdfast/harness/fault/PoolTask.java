@@ -1,8 +1,8 @@
 package io.holdfast.harness.fault;
 
 import com.google.common.io.MoreFiles;
-import io.holdfast.chaos.cluster.InProcessCli;
 import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.harness.cluster.Await;
 import io.holdfast.harness.cluster.PoolProbe;
 import io.holdfast.harness.cluster.RunContext;

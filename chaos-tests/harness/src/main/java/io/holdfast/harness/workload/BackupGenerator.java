@@ -1,6 +1,6 @@
 package io.holdfast.harness.workload;
 
-import io.holdfast.chaos.workload.TreeMutator;
+import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.harness.cluster.BackupClient;
 import io.holdfast.harness.cluster.RunContext;
 import io.holdfast.harness.cluster.SiteOperator;

@@ -1,0 +1,393 @@
+package io.holdfast.drill;
+
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.InProcessCli;
+import io.holdfast.drill.process.ProgramLauncher;
+import io.holdfast.node.cli.ExitCode;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code holdfast drill}: see {@link SiteLossDrill}. */
+@Command(
+        name = "drill",
+        description = {
+            "Simulate the loss of a site, failover and failback, on a copy of your own files.",
+            "Starts a throw-away cluster of two sites on loopback addresses of this machine, backs"
+                    + " up copies of DIR, kills the local site, continues at DR, returns, and compares every"
+                    + " byte. DIR is only read. Everything is in one temporary folder (below TMPDIR), which is"
+                    + " removed at the end; it grows to five times DIR and 1.5 GB, with --keep to nine times."
+        },
+        footer = {
+            "",
+            "Example: holdfast drill ~/projects --json > drill.json",
+            "With a witness and no failover command: holdfast drill ~/projects --profile p3-small"
+        })
+final class DrillCommand implements Callable<Integer> {
+    @Spec @Nullable CommandSpec spec;
+
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "DIR",
+            description =
+                    "Folder to protect; default: the checkout that this command is run from, without .git and build output.")
+    @Nullable Path directory;
+
+    @Option(
+            names = "--json",
+            description = "Print the result as one JSON object; progress goes to stderr.")
+    boolean json;
+
+    @Option(
+            names = "--keep",
+            description =
+                    "Leave the cluster running at the end, also when the drill failed, and say how to"
+                            + " look at it. A drill that passed gets a portal, and a data owner to sign in as.")
+    boolean keep;
+
+    @Option(
+            names = "--profile",
+            paramLabel = "p2-small|p2|p3-small|p3",
+            defaultValue = "p2-small",
+            description = {
+                "Two servers, or six; with p3-small and p3 three or five, one of them a witness, and",
+                "DR takes over automatically. Default: ${DEFAULT-VALUE}."
+            })
+    String profile = "p2-small";
+
+    @Option(
+            names = "--local-storage",
+            paramLabel = "disk|s3",
+            description = "Where the local site keeps its backups. Default: disk.")
+    String localStorage = "disk";
+
+    @Option(
+            names = "--dr-storage",
+            paramLabel = "disk|s3",
+            description =
+                    "Where DR keeps them. Default: disk. For s3 the drill starts a server of its own,"
+                            + " which only a checkout has.")
+    String drStorage = "disk";
+
+    @Option(
+            names = "--storages",
+            paramLabel = "N",
+            description =
+                    "A pool of this many storages at the local site: one is killed in the middle of a backup, and a new one is added. Default: 1, no pool.")
+    int storages = 1;
+
+    /** Returns the nodes whose stores are in a bucket. A site's first node runs its storage. */
+    private List<String> inBucket(DrillTopology topology) {
+        List<String> nodes = new ArrayList<>();
+        if (isS3(localStorage)) {
+            nodes.add(topology.local().getFirst());
+        }
+        if (isS3(drStorage)) {
+            nodes.add(topology.dr().getFirst());
+        }
+        return nodes;
+    }
+
+    private static boolean isS3(String storage) {
+        if (!storage.equals("disk") && !storage.equals("s3")) {
+            throw new IllegalArgumentException("A storage is disk or s3, not '" + storage + "'.");
+        }
+        return storage.equals("s3");
+    }
+
+    @Override
+    public Integer call() throws InterruptedException {
+        CommandSpec command = Objects.requireNonNull(spec);
+        PrintWriter out = command.commandLine().getOut();
+        PrintWriter err = command.commandLine().getErr();
+        DrillTopology topology;
+        Path folder;
+        try {
+            topology = DrillTopology.of(profile).withStorages(storages);
+            if (storages > 1 && isS3(localStorage)) {
+                throw new IllegalArgumentException(
+                        "A pool keeps nothing in a bucket: omit --storages or --local-storage.");
+            }
+            folder = source(directory, home());
+            if (!inBucket(topology).isEmpty() && Files.notExists(DrillS3Server.server(home()))) {
+                throw new IllegalArgumentException(
+                        "There is no S3 server at "
+                                + DrillS3Server.server(home())
+                                + ". Run this drill in a checkout, whose build fetches it.");
+            }
+        } catch (IllegalArgumentException e) {
+            return notBegun(ExitCode.USAGE, String.valueOf(e.getMessage()), out, err);
+        }
+        DrillSource source;
+        DrillWorkspace.Size size;
+        DrillWorkspace workspace;
+        ClusterProcesses processes;
+        try {
+            topology.requireFreeAddresses();
+            folder = folder.toRealPath();
+            source = directory == null ? DrillSource.checkout(folder) : DrillSource.whole(folder);
+            size = DrillWorkspace.measure(source);
+            workspace = DrillWorkspace.create(folder, size, keep);
+            processes = processes(workspace, json ? err : out);
+        } catch (DrillFailed | IOException | RuntimeException e) {
+            return notBegun(ExitCode.FAILED, words(e), out, err);
+        }
+        DrillProgressPrinter screen =
+                new DrillProgressPrinter(json ? err : out, !json && isTerminal());
+        return run(source, size, topology, workspace, processes, screen, json ? err : out, out);
+    }
+
+    /** Returns the checkout's path as set by {@code ./holdfast}; empty if started otherwise. */
+    private static String home() {
+        return System.getProperty("holdfast.home", "");
+    }
+
+    /**
+     * Returns the folder to back up: the given one, or else the checkout.
+     *
+     * @throws IllegalArgumentException if it is not a folder
+     */
+    static Path source(@Nullable Path given, String home) {
+        if (given == null && home.isBlank()) {
+            throw new IllegalArgumentException("Which folder? There is no checkout to begin with.");
+        }
+        Path folder = given == null ? Path.of(home) : given;
+        if (!Files.isDirectory(folder)) {
+            throw new IllegalArgumentException(
+                    "No such folder: "
+                            + folder.toAbsolutePath()
+                            + ". Name a folder to try it with, or none for this checkout.");
+        }
+        return folder;
+    }
+
+    /** Prints why the drill could not start; with {@code --json}, also as a failed report. */
+    private int notBegun(int exit, String message, PrintWriter out, PrintWriter err) {
+        err.println("holdfast drill: " + message);
+        if (exit == ExitCode.USAGE) {
+            err.println("See: holdfast drill --help");
+        }
+        if (json) {
+            DrillReport report = new DrillReport(profile);
+            report.failed(message);
+            out.println(report.json(List.of()));
+        }
+        return exit;
+    }
+
+    /** Includes the type of file system and unexpected exceptions, whose messages may be just a path or null. */
+    private static String words(Exception e) {
+        return e instanceof FileSystemException || e instanceof RuntimeException
+                ? e.toString()
+                : String.valueOf(e.getMessage());
+    }
+
+    @SuppressWarnings("SystemConsoleNull") // a JVM may be run without jdk.internal.le
+    private static boolean isTerminal() {
+        return System.console() != null && System.console().isTerminal();
+    }
+
+    private static ClusterProcesses processes(DrillWorkspace workspace, PrintWriter people)
+            throws IOException {
+        Path logs = workspace.resolve("logs");
+        return new ClusterProcesses(
+                logs,
+                () -> {
+                    people.println();
+                    people.println(
+                            "Interrupted: all processes were ended. Logs: "
+                                    + logs
+                                    + "; remove "
+                                    + workspace.root()
+                                    + " when done.");
+                    people.flush();
+                });
+    }
+
+    private int run(
+            DrillSource source,
+            DrillWorkspace.Size size,
+            DrillTopology topology,
+            DrillWorkspace workspace,
+            ClusterProcesses processes,
+            DrillProgressPrinter screen,
+            PrintWriter people,
+            PrintWriter out)
+            throws InterruptedException {
+        DrillReport report = new DrillReport(topology.profile());
+        report.source(size);
+        boolean stays = false;
+        List<String> portal = List.of();
+        try {
+            begin(source, size, topology, workspace, screen);
+            // Training costs more than it saves in one drill, so a first try, without DIR, skips
+            // it.
+            if (directory != null
+                    && AotTraining.prepare(
+                            workspace.resolve("training"), processes, screen::plain)) {
+                // Measure again: the caches are in the checkout, which may be the source.
+                DrillWorkspace.Size now = DrillWorkspace.measure(source);
+                workspace.requireSpace(now);
+                report.source(now);
+            }
+            awaitTheEndIfInterrupted(processes);
+            Path cluster = workspace.resolve("cluster");
+            CliDriver commands = new CliDriver(new InProcessCli(), screen::command, cluster);
+            ProgramLauncher launch = new ProgramLauncher(processes, cluster);
+            DrillS3Server bucket =
+                    new DrillS3Server(
+                            inBucket(topology),
+                            DrillS3Server.server(home()),
+                            workspace,
+                            processes,
+                            launch,
+                            commands,
+                            screen);
+            SiteLossDrill drill =
+                    new SiteLossDrill(
+                            source, topology, workspace, processes, launch, commands, screen,
+                            report, bucket);
+            drill.run();
+            if (keep) {
+                portal = drill.startPortal();
+            }
+            screen.step(9, "Result");
+            stays = keep;
+        } catch (DrillFailed | CliDriver.CommandFailed | IOException | RuntimeException e) {
+            awaitTheEndIfInterrupted(processes);
+            screen.abandon();
+            report.failed(words(e));
+            explain(e, processes, people);
+            stays = keep && !processes.alive().isEmpty();
+        } finally {
+            screen.end();
+            if (!stays) {
+                processes.close();
+            }
+        }
+        double seconds = screen.elapsed();
+        if (stays) {
+            leave(processes);
+        } else if (report.ok()) {
+            delete(workspace, report, people);
+        }
+        report.table(people, seconds);
+        if (json) {
+            out.println(report.json(screen.phases()));
+            out.flush();
+        }
+        if (!report.ok()) {
+            people.println(
+                    "Kept for you to look at: "
+                            + workspace.root()
+                            + " (logs in "
+                            + processes.logs()
+                            + ")");
+        }
+        if (stays) {
+            farewell(people, workspace, processes);
+            portal.forEach(people::println);
+        }
+        people.flush();
+        return report.ok() ? ExitCode.DONE : ExitCode.FAILED;
+    }
+
+    private void begin(
+            DrillSource source,
+            DrillWorkspace.Size size,
+            DrillTopology topology,
+            DrillWorkspace workspace,
+            DrillProgressPrinter screen) {
+        screen.plain(
+                "Holdfast drill, profile "
+                        + topology.profile()
+                        + ": "
+                        + source
+                        + ", "
+                        + UnitFormat.plural(size.files(), "file")
+                        + ", "
+                        + UnitFormat.bytes(size.bytes()));
+        screen.plain(
+                "Everything happens in D="
+                        + workspace.root()
+                        + ", which may grow to "
+                        + UnitFormat.bytes(DrillWorkspace.needed(size, keep)));
+        screen.shorten(workspace.root().toString());
+    }
+
+    /** Blocks after Ctrl-C until the JVM exits, so that failures caused by the shutdown hook are not reported. */
+    private static void awaitTheEndIfInterrupted(ClusterProcesses processes)
+            throws InterruptedException {
+        if (processes.isEnding()) {
+            new CountDownLatch(1).await();
+        }
+    }
+
+    /** Leaves the cluster running, and resumes any process that a failed step left paused. */
+    private static void leave(ClusterProcesses processes) {
+        for (String name : processes.alive()) {
+            try {
+                processes.resume(List.of(name));
+            } catch (IOException endedJustNow) {
+                // The process has just exited.
+            }
+        }
+        processes.release();
+    }
+
+    private static void delete(DrillWorkspace workspace, DrillReport report, PrintWriter people)
+            throws InterruptedException {
+        try {
+            workspace.delete();
+        } catch (IOException e) {
+            report.failed(words(e));
+            people.println("FAILED: " + words(e));
+        }
+    }
+
+    /** Prints the failure, and the last log lines of each process. */
+    private static void explain(Exception e, ClusterProcesses processes, PrintWriter people) {
+        people.println();
+        people.println("FAILED: " + e.getMessage());
+        if (e instanceof RuntimeException) {
+            e.printStackTrace(people);
+        }
+        for (String name : processes.names()) {
+            List<String> tail = processes.tail(name, processes.isAlive(name) ? 8 : 25);
+            if (!tail.isEmpty()) {
+                people.println(
+                        "-- "
+                                + name
+                                + processes.ending(name)
+                                + ", last lines of "
+                                + processes.get(name).log());
+                tail.forEach(line -> people.println("   " + line));
+            }
+        }
+        people.flush();
+    }
+
+    private static void farewell(
+            PrintWriter people, DrillWorkspace workspace, ClusterProcesses processes) {
+        List<Long> pids =
+                processes.alive().stream().map(n -> processes.get(n).process().pid()).toList();
+        people.println();
+        KeptClusterHelp.lines(home(), workspace.root(), pids).forEach(people::println);
+    }
+}

@@ -1,0 +1,64 @@
+package io.holdfast.drill;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The files that a drill protects.
+ *
+ * @param skipped the folders below {@code folder} that are left out
+ */
+record DrillSource(Path folder, List<Path> skipped) {
+    static DrillSource whole(Path folder) {
+        return new DrillSource(folder, List.of());
+    }
+
+    /** A checkout without its history and its build output, which are many times the size of its sources. */
+    static DrillSource checkout(Path folder) throws IOException {
+        List<Path> skipped = new ArrayList<>(List.of(folder.resolve(".git")));
+        // Modules are at most two folders below the root.
+        for (Path top : children(folder)) {
+            Stream.concat(Stream.of(folder, top), children(top).stream())
+                    .filter(module -> Files.exists(module.resolve("pom.xml")))
+                    .forEach(module -> skipped.add(module.resolve("target")));
+        }
+        return new DrillSource(folder, skipped.stream().distinct().filter(Files::exists).toList());
+    }
+
+    /** Returns the files and whole folders that cover the source without its skipped folders. */
+    List<Path> parts() throws IOException {
+        return parts(folder);
+    }
+
+    private List<Path> parts(Path path) throws IOException {
+        if (skipped.stream().noneMatch(one -> one.startsWith(path))) {
+            return List.of(path);
+        }
+        List<Path> parts = new ArrayList<>();
+        if (!skipped.contains(path)) {
+            for (Path child : children(path)) {
+                parts.addAll(parts(child));
+            }
+        }
+        return parts;
+    }
+
+    private static List<Path> children(Path path) throws IOException {
+        if (!Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS) || !Files.isReadable(path)) {
+            return List.of();
+        }
+        try (Stream<Path> children = Files.list(path)) {
+            return children.toList();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return folder + (skipped.isEmpty() ? "" : " without .git and build output");
+    }
+}

@@ -1,0 +1,43 @@
+package io.holdfast.drill;
+
+import io.holdfast.drill.process.CliDriver;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Prints the instructions for a cluster that keeps running after its drill. */
+final class KeptClusterHelp {
+    private static final List<String> LOOKS =
+            List.of("status", "backups", "jobs", "loss-ledger", "reconcile", "client list");
+
+    private KeptClusterHelp() {}
+
+    /**
+     * Returns the commands that inspect and stop the cluster; they work from any folder.
+     *
+     * @param home the checkout; empty if unknown
+     * @param root the drill's temporary folder
+     * @param pids the ids of all running processes
+     */
+    static List<String> lines(String home, Path root, List<Long> pids) {
+        String program =
+                home.isBlank()
+                        ? "holdfast"
+                        : CliDriver.quoted(
+                                Path.of(home).toAbsolutePath().resolve("holdfast").toString());
+        String context =
+                " --context "
+                        + CliDriver.quoted(
+                                root.resolve("cluster/operator/context.json").toString());
+        List<String> lines = new ArrayList<>();
+        lines.add("The cluster is still running. Look at it:");
+        LOOKS.forEach(look -> lines.add("  " + program + " " + look + context));
+        lines.add("Stop it:");
+        lines.add(
+                "  kill -KILL "
+                        + String.join(" ", pids.stream().map(String::valueOf).toList())
+                        + "; rm -rf "
+                        + CliDriver.quoted(root.toString()));
+        return List.copyOf(lines);
+    }
+}

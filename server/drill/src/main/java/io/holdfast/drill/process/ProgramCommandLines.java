@@ -1,0 +1,129 @@
+package io.holdfast.drill.process;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The command lines and file locations of a cluster's programs. From the jars of the build where
+ * there is one, with its {@link AotCaches}; else with the class path of this JVM.
+ */
+public final class ProgramCommandLines {
+    private final Path cluster;
+    private final String java;
+    private final String classPath;
+    private final Optional<AotCaches> built;
+
+    /** @param clusterFolder the folder that {@code init} created */
+    public ProgramCommandLines(Path cluster) {
+        this.cluster = cluster;
+        this.java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        this.built = AotCaches.here();
+        this.classPath = System.getProperty("java.class.path");
+    }
+
+    public Path cluster() {
+        return cluster;
+    }
+
+    /** Returns the command line of a server. */
+    public List<String> server(String node, String... more) {
+        List<String> command = begin(AotCaches.Program.SERVER);
+        command.addAll(List.of(more));
+        command.addAll(
+                List.of(
+                        "-cp",
+                        built.map(AotCaches::serverClassPath).orElse(classPath),
+                        "io.holdfast.node.cli.HoldfastCommand",
+                        "server",
+                        "--config",
+                        serverConfig(node).toString()));
+        return command;
+    }
+
+    /** The command line of a media agent. */
+    public List<String> agent(String name) {
+        List<String> command = begin(AotCaches.Program.AGENT);
+        if (built.isPresent()) {
+            command.addAll(List.of("-jar", built.get().agentJar().toString()));
+        } else {
+            command.addAll(List.of("-cp", classPath, "io.holdfast.agent.AgentMain"));
+        }
+        command.addAll(List.of("--config", agentConfig(name).toString()));
+        return command;
+    }
+
+    /** Returns the command line of a main class that runs thousands of agents: an agent's JVM options, with a larger heap. */
+    public List<String> manyAgents(Class<?> main, int heapGigabytes) {
+        List<String> command = begin(AotCaches.Program.AGENT);
+        command.removeIf(option -> option.startsWith("-XX:AOTCache="));
+        command.addAll(
+                List.of(
+                        "-Xmx" + heapGigabytes + "g",
+                        // Growing the heap takes full collections, which pause all agents beyond
+                        // their peers' timeouts.
+                        "-Xms" + heapGigabytes + "g",
+                        "-XX:MaxNewSize=512m",
+                        "-cp",
+                        Stream.of(classPath.split(File.pathSeparator))
+                                .map(entry -> Path.of(entry).toAbsolutePath().toString())
+                                .collect(Collectors.joining(File.pathSeparator)),
+                        main.getName()));
+        return command;
+    }
+
+    /** Returns the command line of a portal. It uses the {@code holdfast} script, which locates the portal's jar. */
+    List<String> portal(Path config, String options) {
+        return List.of(
+                "env",
+                "HOLDFAST_NO_BUILD=1",
+                "JAVA_HOME=" + System.getProperty("java.home"),
+                "HOLDFAST_JAVA_OPTS=" + options + " -Djava.io.tmpdir=" + cluster,
+                Path.of(System.getProperty("holdfast.home", ""), "holdfast")
+                        .toAbsolutePath()
+                        .toString(),
+                "portal",
+                "--config",
+                config.toString());
+    }
+
+    private List<String> begin(AotCaches.Program program) {
+        List<String> command = new ArrayList<>(List.of(java));
+        command.addAll(built.map(made -> made.options(program)).orElseGet(() -> plain(program)));
+        // Native libraries are unpacked into the temporary folder, and a killed process leaves them
+        // behind.
+        command.add("-Djava.io.tmpdir=" + cluster);
+        return command;
+    }
+
+    /** Returns the JVM options to use without a built checkout, with no more heap than the build's options allow. */
+    private static List<String> plain(AotCaches.Program program) {
+        String heap =
+                switch (program) {
+                    case SERVER -> "-Xmx512m";
+                    case AGENT -> "-Xmx256m";
+                };
+        return List.of(
+                heap,
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-XX:+ExitOnOutOfMemoryError");
+    }
+
+    public Path serverConfig(String node) {
+        return cluster.resolve("nodes").resolve(node).resolve("node.yml");
+    }
+
+    public Path agentConfig(String name) {
+        return cluster.resolve("agents").resolve(name).resolve("agent.json");
+    }
+
+    /** The folder of everything that a node writes. */
+    public Path data(String node) {
+        return cluster.resolve("nodes").resolve(node).resolve("data");
+    }
+}

@@ -1,0 +1,59 @@
+package io.holdfast.drill.process;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/** Runs a short system command and waits for it. */
+public final class SystemCommand {
+    private static final long SECONDS = 60;
+
+    private SystemCommand() {}
+
+    public record Result(int exit, String output) {
+        public boolean good() {
+            return exit == 0;
+        }
+    }
+
+    public static Result run(String... command) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")));
+        Process process = builder.start();
+        try {
+            String output =
+                    new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (!process.waitFor(SECONDS, TimeUnit.SECONDS)) {
+                process.destroyForcibly();
+                throw new IOException("no end after " + SECONDS + " s: " + List.of(command));
+            }
+            return new Result(process.exitValue(), output.strip());
+        } catch (InterruptedException e) {
+            process.destroyForcibly();
+            Thread.currentThread().interrupt();
+            throw new java.io.InterruptedIOException(command[0]);
+        }
+    }
+
+    /** Wraps a command so that it runs in the network namespace of a process. */
+    public static List<String> inside(long pid, List<String> command) {
+        return Stream.concat(
+                        Stream.of("nsenter", "--net=/proc/" + pid + "/ns/net"), command.stream())
+                .toList();
+    }
+
+    public static String mustInside(long pid, String... command) throws IOException {
+        return must(inside(pid, List.of(command)).toArray(String[]::new));
+    }
+
+    public static String must(String... command) throws IOException {
+        Result result = run(command);
+        if (!result.good()) {
+            throw new IOException(
+                    String.join(" ", command) + ": exit " + result.exit() + ": " + result.output());
+        }
+        return result.output();
+    }
+}

@@ -1,0 +1,35 @@
+package io.holdfast.drill.process;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Creates temporary folders below {@code TMPDIR}, which Java ignores by default. */
+public final class TempFolders {
+    private TempFolders() {}
+
+    /**
+     * The folder that {@code TMPDIR} names, or else the system's; without symbolic links.
+     *
+     * @throws IOException when there is none
+     */
+    public static Path base() throws IOException {
+        return base(System.getenv("TMPDIR"));
+    }
+
+    static Path base(@Nullable String wish) throws IOException {
+        Path base =
+                Path.of(
+                        wish == null || wish.isBlank()
+                                ? System.getProperty("java.io.tmpdir")
+                                : wish);
+        if (!Files.isDirectory(base)) {
+            throw new IOException(
+                    "Temporary files belong in "
+                            + base
+                            + ", which is no folder; set TMPDIR to one");
+        }
+        return base.toRealPath();
+    }
+}
