@@ -27,6 +27,8 @@
     <module>replication</module>
     <module>catalog-replica</module>
     <module>libs/cluster-config</module>
+    <module>libs/backup-reader</module>
+    <module>libs/importers</module>
     <module>libs/web-kit</module>
     <module>server/coordinator</module>
     <module>server/history</module>
@@ -168,6 +170,8 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>backup-reader</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>importers</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>history</artifactId><version>${project.version}</version></dependency>

@@ -2,14 +2,14 @@ package io.holdfast.node.cli;
 
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.ErrorText;
+import io.holdfast.importers.ForeignBackup;
+import io.holdfast.importers.foreign.TarArchive;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.imports.ForeignBackup;
-import io.holdfast.node.imports.foreign.TarArchive;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Resource;

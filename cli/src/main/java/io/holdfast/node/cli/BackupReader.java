@@ -16,7 +16,7 @@ import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.extract.ReadOnlyStorage;
+import io.holdfast.reader.ReadOnlyStorage;
 import io.holdfast.standard.CatalogRecord;
 import java.io.Closeable;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.PieceView;
-import io.holdfast.node.extract.ManifestSearch;
+import io.holdfast.reader.ManifestSearch;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

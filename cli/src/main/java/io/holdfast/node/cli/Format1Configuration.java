@@ -1,10 +1,10 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.importers.format1.Format1Cluster;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.imports.format1.Format1Cluster;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;

@@ -2,7 +2,7 @@ package io.holdfast.node.cli;
 
 import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.node.imports.format1.Format1Cluster;
+import io.holdfast.importers.format1.Format1Cluster;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.holdfast.node.cli;
 
 import io.holdfast.common.InputFiles;
+import io.holdfast.importers.ForeignBackup;
+import io.holdfast.importers.foreign.BorgRepository;
+import io.holdfast.importers.foreign.ResticRepository;
+import io.holdfast.importers.foreign.TarArchive;
 import io.holdfast.node.api.Counts;
-import io.holdfast.node.imports.ForeignBackup;
-import io.holdfast.node.imports.foreign.BorgRepository;
-import io.holdfast.node.imports.foreign.ResticRepository;
-import io.holdfast.node.imports.foreign.TarArchive;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.tls.CertifiedRights;

@@ -12,7 +12,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.extract.MountLinks;
+import io.holdfast.reader.MountLinks;
 import io.holdfast.web.model.RestorePointChoices;
 import java.time.Duration;
 import java.time.Instant;

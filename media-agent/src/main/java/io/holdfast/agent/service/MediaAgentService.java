@@ -51,7 +51,6 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.push.PackageReceiver;
 import io.holdfast.agent.stream.HookRunner;
 import io.holdfast.agent.tree.ChangeLister;
-import io.holdfast.agent.tree.DownloadWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.StoreException;

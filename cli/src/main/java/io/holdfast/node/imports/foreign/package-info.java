@@ -1,5 +1,0 @@
-/** Reads restic and borg repositories, and tar archives. Names are bytes: a string that holds one has a char for each byte. */
-@NullMarked
-package io.holdfast.node.imports.foreign;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Imports backups that other programs made. */
-@NullMarked
-package io.holdfast.node.imports;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,176 @@
+package io.holdfast.reader;
+
+import com.google.common.base.Splitter;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Iterators;
+import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.tree.TextNames;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.PieceView;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The paths of a mount: {@code CLIENT/TIME/path}, where the path is the one on the client, and a link {@code CLIENT/latest}.
+ * Backups are opened on first access. Not thread-safe.
+ */
+public final class BackupNamespace {
+    private static final String LATEST = "latest";
+    private static final String LAST_CLEAN = "last-clean";
+    private static final int CACHED_PATHS = 100_000;
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
+                    .withZone(ZoneOffset.UTC);
+
+    /** Opens backups. The namespace does not close them. */
+    public interface Opener {
+        /** Not called again for a backup that was opened successfully. */
+        PieceReader open(PieceView backup) throws IOException;
+    }
+
+    /** A node of the mounted tree. */
+    sealed interface Item {}
+
+    /** A synthetic folder: the root, a client, or a parent of a backup's source. */
+    record Folder(Instant time, Map<String, Item> items) implements Item {}
+
+    record Link(Instant time, String target) implements Item {}
+
+    /** An entry of a backup. */
+    record Stored(PieceReader piece, ManifestEntry entry) implements Item {}
+
+    /** A placeholder for a backup's root, which is opened on first access. */
+    private record Unopened(PieceView backup) implements Item {}
+
+    private final Opener opener;
+    private final Folder top;
+    private final Map<UUID, Stored> opened = new HashMap<>();
+
+    /** Cached because the kernel looks up each name of a folder that it has just listed. */
+    private final Cache<String, Item> recent =
+            CacheBuilder.newBuilder().maximumSize(CACHED_PATHS).build();
+
+    /** @param backups newest first */
+    public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
+        this.opener = opener;
+        this.top = new Folder(now, new TreeMap<>());
+        Map<String, List<PieceView>> byClient =
+                backups.stream()
+                        .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
+        byClient.forEach((client, own) ->
+                top.items().put(client, clientFolder(own, BackupQuery.at(now).whole())));
+    }
+
+    private static Folder clientFolder(List<PieceView> backups, BackupQuery query) {
+        Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
+        Map<UUID, Link> links = new HashMap<>();
+        for (PieceView backup : backups.reversed()) {
+            String name = TIME.format(time(backup));
+            name += client.items().containsKey(name) ? "_" + backup.piece() : "";
+            Item item = new Unopened(backup);
+            for (String above :
+                    Splitter.on('/').omitEmptyStrings().splitToList(backup.root()).reversed()) {
+                item = new Folder(time(backup), Map.of(above, item));
+            }
+            client.items().put(name, item);
+            Link link = new Link(time(backup), name);
+            links.put(backup.piece(), link);
+            BackupLabel label = backup.facts().label();
+            if (label.isWarning()) {
+                client.items().put(name + "." + label.word(), link);
+            }
+        }
+        Optional<PieceView> latest = query.newest(backups.stream());
+        latest.map(backup -> links.get(backup.piece()))
+                .ifPresent(link -> client.items().put(LATEST, link));
+        if (latest.isPresent() && !latest.get().facts().isClean()) {
+            query.clean()
+                    .newest(backups.stream())
+                    .map(backup -> links.get(backup.piece()))
+                    .ifPresent(link -> client.items().put(LAST_CLEAN, link));
+        }
+        return client;
+    }
+
+    private static Instant time(PieceView backup) {
+        return Instant.EPOCH.plus(backup.backupTime().micros(), ChronoUnit.MICROS);
+    }
+
+    /** @param path absolute, as the kernel gives it: without links, dots or a slash at its end */
+    Item lookup(String path) throws IOException {
+        if (path.equals("/") || path.isEmpty()) {
+            return top;
+        }
+        Item item = recent.getIfPresent(path);
+        if (item == null) {
+            int slash = path.lastIndexOf('/');
+            item = child(lookup(path.substring(0, slash)), path.substring(slash + 1));
+            recent.put(path, item);
+        }
+        return item;
+    }
+
+    private Item child(Item parent, String name) throws IOException {
+        if (parent instanceof Folder folder && folder.items().containsKey(name)) {
+            return opened(Objects.requireNonNull(folder.items().get(name)));
+        }
+        if (parent instanceof Stored(PieceReader piece, ManifestEntry folder)) {
+            for (byte[] reading : TextNames.readings(name)) {
+                Optional<ManifestEntry> found = piece.find(folder, reading);
+                if (found.isPresent()) {
+                    return new Stored(piece, found.get());
+                }
+            }
+        }
+        throw new NoSuchFileException(name);
+    }
+
+    private Item opened(Item item) throws IOException {
+        if (!(item instanceof Unopened(PieceView backup))) {
+            return item;
+        }
+        Stored root = opened.get(backup.piece());
+        if (root == null) {
+            PieceReader piece = opener.open(backup);
+            root = new Stored(piece, piece.root());
+            opened.put(backup.piece(), root);
+        }
+        return root;
+    }
+
+    /** Lists a folder lazily. The iterator may throw {@link java.io.UncheckedIOException}. */
+    Iterator<String> list(String path) throws IOException {
+        Item item = lookup(path);
+        if (item instanceof Folder folder) {
+            return folder.items().keySet().iterator();
+        }
+        if (item instanceof Stored(PieceReader piece, ManifestEntry folder)) {
+            return Iterators.transform(
+                    piece.iterator(folder),
+                    entry -> {
+                        String name = TextNames.of(entry.name());
+                        recent.put(path + "/" + name, new Stored(piece, entry));
+                        return name;
+                    });
+        }
+        return Collections.emptyIterator();
+    }
+}

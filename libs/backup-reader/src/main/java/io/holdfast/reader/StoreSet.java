@@ -1,0 +1,122 @@
+package io.holdfast.reader;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.folder.BucketSettingsFile;
+import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.common.ErrorText;
+import io.holdfast.standard.WalSource;
+import io.holdfast.storage.client.FrameSink;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The frames and backups of several stores, such as the disks of a pool or the stores of both sites. A frame is read from the
+ * first store with an intact copy. Read-only and thread-safe.
+ */
+public final class StoreSet implements FrameSource, Closeable {
+    private final List<StoreReader> readers = new ArrayList<>();
+    private final Set<StoreReader> withBucket = new HashSet<>();
+
+    /**
+     * Reads the stores' indexes.
+     *
+     * @throws IOException if a folder is not a store
+     */
+    public StoreSet(List<Path> folders) throws IOException {
+        try {
+            for (Path folder : folders) {
+                LegacyStoreDetector.refuse(folder);
+                readers.add(new StoreReader(folder));
+                if (BucketSettingsFile.settings(folder).isPresent()) {
+                    withBucket.add(readers.getLast());
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /**
+     * Returns the headers of all backups, newest first. If a job wrote several, the earliest wins, as in a catalog.
+     *
+     * @param damage receives a message for each unreadable pack or header
+     */
+    public List<PieceHeader> backups(Consumer<String> damage) throws IOException {
+        Map<UUID, PieceHeader> found = new HashMap<>();
+        Set<ChunkId> ids = new LinkedHashSet<>();
+        for (StoreReader reader : readers) {
+            reader.damage().forEach(damage);
+            ids.addAll(reader.pieces());
+        }
+        for (ChunkId id : ids) {
+            try {
+                PieceHeader header = PieceHeader.parse(read(id));
+                if (!header.part()) {
+                    found.putIfAbsent(header.record().piece(), header);
+                }
+            } catch (StoreException e) {
+                damage.accept("The header of a backup cannot be read: " + ErrorText.of(e));
+            }
+        }
+        return found.values().stream()
+                .sorted(
+                        Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
+                                .thenComparing(PieceHeader::record, WalSource.BY_EXTENT)
+                                .thenComparing(h -> h.record().piece())
+                                .reversed())
+                .toList();
+    }
+
+    @Override
+    public void read(List<ChunkId> ids, FrameSink sink) throws IOException {
+        for (ChunkId id : ids) {
+            sink.accept(id, read(id));
+        }
+    }
+
+    /** A disk error counts as damage to this frame only. An unreachable bucket is not damage, and aborts the read. */
+    private byte[] read(ChunkId id) throws IOException {
+        IOException worst = null;
+        for (StoreReader reader : readers) {
+            try {
+                return reader.read(id);
+            } catch (StoreException.Missing e) {
+                worst = worst == null ? e : worst;
+            } catch (StoreException | NoSuchFileException | EOFException e) {
+                worst = new StoreException.Corrupt(ErrorText.of(e));
+            } catch (IOException e) {
+                worst =
+                        withBucket.contains(reader)
+                                ? e
+                                : new StoreException.Corrupt(ErrorText.of(e));
+            }
+        }
+        throw Objects.requireNonNull(worst);
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (StoreReader reader : readers) {
+            reader.close();
+        }
+    }
+}

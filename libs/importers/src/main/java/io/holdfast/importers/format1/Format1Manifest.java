@@ -1,0 +1,173 @@
+package io.holdfast.importers.format1;
+
+import com.google.protobuf.ByteString;
+import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Timestamp;
+import io.holdfast.importers.EntrySink;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Walks the manifest of one backup, and gives its entries to a sink. */
+final class Format1Manifest {
+    private static final ByteString SLASH = ByteString.copyFromUtf8("/");
+
+    private final Format1Packs packs;
+    private final Format1Packs.Decoder decoder;
+    private final EntrySink sink;
+    private final Map<Long, ByteString> firstNames = new HashMap<>();
+
+    Format1Manifest(Format1Packs packs, Format1Packs.Decoder decoder, EntrySink sink) {
+        this.packs = packs;
+        this.decoder = decoder;
+        this.sink = sink;
+    }
+
+    void walk(ByteString header, String source) throws IOException {
+        ByteString path = ByteString.copyFromUtf8(source);
+        ByteString root;
+        try {
+            root = packs.piece(header).bytes(4);
+        } catch (IOException e) {
+            throw unreadable(path, e);
+        }
+        // The root is a directory with one nameless entry: the source itself.
+        entry(path, node(path, root).message(2).message(1));
+    }
+
+    private void directory(ByteString path, ByteString id) throws IOException {
+        Format1Message node = node(path, id);
+        ByteString prefix = path.endsWith(SLASH) ? path : path.concat(SLASH);
+        for (Format1Message entry : node.message(2).messages(1)) {
+            entry(prefix.concat(entry.bytes(1)), entry);
+        }
+        for (Format1Message part : node.message(3).messages(1)) {
+            directory(path, part.bytes(1));
+        }
+    }
+
+    private void entry(ByteString path, Format1Message entry) throws IOException {
+        byte[] name = path.toByteArray();
+        ByteString first =
+                entry.number(11) == 0 ? null : firstNames.putIfAbsent(entry.number(11), path);
+        if (first != null) {
+            sink.hardLink(name, first.toByteArray());
+            return;
+        }
+        switch ((int) entry.number(2)) {
+            case 1 -> sink.file(name, attributes(entry), new Content(path, entry));
+            case 2 -> {
+                sink.folder(name, attributes(entry));
+                directory(path, entry.bytes(15));
+            }
+            case 3 -> special(name, ManifestEntry.Type.SYMLINK, entry);
+            case 4 -> special(name, ManifestEntry.Type.FIFO, entry);
+            case 5 -> special(name, ManifestEntry.Type.SOCKET, entry);
+            case 6 -> special(name, ManifestEntry.Type.CHARACTER_DEVICE, entry);
+            case 7 -> special(name, ManifestEntry.Type.BLOCK_DEVICE, entry);
+            default -> sink.skipped(name, "its type is unknown");
+        }
+    }
+
+    private void special(byte[] path, ManifestEntry.Type type, Format1Message entry)
+            throws IOException {
+        sink.special(
+                path, type, attributes(entry), entry.bytes(10).toByteArray(), entry.number(12));
+    }
+
+    private static FileAttributes attributes(Format1Message entry) throws IOException {
+        SortedMap<String, byte[]> xattrs = new TreeMap<>();
+        entry.messages(13)
+                .forEach(xattr -> xattrs.put(xattr.text(1), xattr.bytes(2).toByteArray()));
+        return new FileAttributes(
+                (int) entry.number(3),
+                (int) entry.number(4),
+                (int) entry.number(5),
+                entry.text(6),
+                entry.text(7),
+                Timestamp.ofNanos(entry.sint64(8)),
+                0,
+                xattrs);
+    }
+
+    private Format1Message node(ByteString path, ByteString id) throws IOException {
+        return Format1Message.parseVersioned(frame(path, id));
+    }
+
+    private ByteString frame(ByteString path, ByteString id) throws IOException {
+        try {
+            return packs.read(id, decoder);
+        } catch (IOException e) {
+            throw unreadable(path, e);
+        }
+    }
+
+    private static IOException unreadable(ByteString path, IOException cause) {
+        return new IOException(
+                "Cannot read %s: %s. If another node has an intact store, put its folder into nodes/ and import again."
+                        .formatted(path.toStringUtf8(), cause.getMessage()),
+                cause);
+    }
+
+    /** A file's content, with one chunk in memory. Format 1 stored holes as zeros. */
+    private final class Content extends InputStream {
+        private final ByteString path;
+        private final Deque<ByteString> nodes = new ArrayDeque<>();
+        private ByteString ids;
+        private ByteBuffer chunk = ByteBuffer.allocate(0);
+        private long remaining;
+
+        Content(ByteString path, Format1Message entry) {
+            this.path = path;
+            remaining = entry.number(9);
+            ids = entry.bytes(14);
+            if (entry.has(15)) {
+                nodes.push(entry.bytes(15));
+            }
+        }
+
+        private boolean fill() throws IOException {
+            while (!chunk.hasRemaining()) {
+                if (ids.size() >= 32) {
+                    chunk = frame(path, ids.substring(0, 32)).asReadOnlyByteBuffer();
+                    ids = ids.substring(32);
+                    remaining -= chunk.remaining();
+                } else if (!nodes.isEmpty()) {
+                    Format1Message node = node(path, nodes.pop());
+                    ids = node.message(4).bytes(1);
+                    node.message(5)
+                            .messages(1)
+                            .reversed()
+                            .forEach(part -> nodes.push(part.bytes(1)));
+                } else if (remaining != 0) {
+                    throw unreadable(path, new IOException("its chunks do not add up to its size"));
+                } else {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return fill() ? chunk.get() & 0xff : -1;
+        }
+
+        @Override
+        public int read(byte[] into, int offset, int length) throws IOException {
+            if (length > 0 && !fill()) {
+                return -1;
+            }
+            int count = Math.min(length, chunk.remaining());
+            chunk.get(into, offset, count);
+            return count;
+        }
+    }
+}

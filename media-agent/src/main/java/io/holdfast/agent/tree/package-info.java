@@ -1,5 +1,0 @@
-/** Compares, reads and downloads the trees of backups without restoring them. */
-@NullMarked
-package io.holdfast.agent.tree;
-
-import org.jspecify.annotations.NullMarked;
