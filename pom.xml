@@ -30,6 +30,8 @@
     <module>libs/backup-reader</module>
     <module>libs/importers</module>
     <module>libs/web-kit</module>
+    <module>server/jobs</module>
+    <module>server/health</module>
     <module>server/coordinator</module>
     <module>server/history</module>
     <module>server/rehearsal</module>
@@ -173,6 +175,8 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>backup-reader</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>importers</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>health</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>history</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>rehearsal</artifactId><version>${project.version}</version></dependency>
@@ -190,6 +194,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version><type>test-jar</type></dependency>

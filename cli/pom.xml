@@ -40,6 +40,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>backup-reader</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -19,7 +19,9 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>console</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>health</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>history</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>rehearsal</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
@@ -53,6 +55,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cli</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><type>test-jar</type><scope>test</scope></dependency>

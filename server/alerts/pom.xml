@@ -15,6 +15,8 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>health</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
@@ -31,6 +33,7 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

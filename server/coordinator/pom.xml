@@ -8,15 +8,15 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coordinator</artifactId>
-  <description>What the leader runs: jobs, failover, retention</description>
+  <description>What the leader runs: failover, replication of stores and catalogs, retention</description>
 
   <dependencies>
-    <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
-    <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>health</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
@@ -24,19 +24,18 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -42,6 +42,7 @@ class LayeringTest {
                     "jobs",
                     "methods",
                     "view",
+                    "health",
                     "site",
                     "stores",
                     "retention",
@@ -165,7 +166,15 @@ class LayeringTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"catalog-replica", "replication", "site-grid", "coordinator", "rest-api"})
+            strings = {
+                "catalog-replica",
+                "replication",
+                "site-grid",
+                "jobs",
+                "health",
+                "coordinator",
+                "rest-api"
+            })
     void theServersPartsNeedNeitherTheAgentNorAFrontEnd(String module) throws IOException {
         assertThat(MavenModule.named(module).runtimeModules())
                 .doesNotContain("media-agent", "methods", "cli", "console");

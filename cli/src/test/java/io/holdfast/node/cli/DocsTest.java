@@ -100,8 +100,8 @@ class DocsTest {
         for (Path source :
                 Stream.concat(
                                 files(Path.of("../cluster-node/src/main/java"), ".java").stream(),
-                                files(Path.of("../server/coordinator/src/main/java"), ".java")
-                                        .stream())
+                                files(Path.of("../server"), ".java").stream())
+                        .filter(file -> file.toString().contains("/src/main/"))
                         .toList()) {
             for (String first :
                     all("new (?:StatusView\\.)?Need\\(([^,]+),", Files.readString(source))) {

@@ -9,7 +9,7 @@ import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.client.ApiJson;
-import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;

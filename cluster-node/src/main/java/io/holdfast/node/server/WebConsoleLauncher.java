@@ -6,7 +6,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.console.ConsoleApp;
 import io.holdfast.node.console.ConsoleNodeInfo;
 import io.holdfast.node.console.PageReloadNotifier;
-import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.replication.raft.RaftHostEventListener;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateChangeEvent;

@@ -4,7 +4,7 @@ import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;

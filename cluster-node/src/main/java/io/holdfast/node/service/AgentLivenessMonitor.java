@@ -1,12 +1,12 @@
 package io.holdfast.node.service;
 
 import io.holdfast.common.OwnedThreads;
+import io.holdfast.node.health.BackupFreshness;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.Timing;
-import io.holdfast.node.view.BackupFreshness;
-import io.holdfast.node.view.HealthChecks.Fact;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;

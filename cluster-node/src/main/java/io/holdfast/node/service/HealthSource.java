@@ -1,6 +1,6 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.health.HealthChecks.Fact;
 import java.util.stream.Stream;
 
 /** A part of the node that contributes to the health checks. It answers from memory, without RPCs. */

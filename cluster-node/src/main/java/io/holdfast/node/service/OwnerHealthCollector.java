@@ -1,11 +1,11 @@
 package io.holdfast.node.service;
 
 import io.holdfast.node.api.OwnerApi;
+import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.health.OwnerHealthChecks.Topic;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.HealthChecks.Fact;
-import io.holdfast.node.view.OwnerHealthChecks.Topic;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.VersionedResource;

@@ -9,7 +9,7 @@ import io.holdfast.node.api.AuditView;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.audit.MemoryCluster.Node;
-import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.replication.state.AuditChain;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;

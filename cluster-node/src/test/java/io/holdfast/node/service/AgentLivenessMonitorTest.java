@@ -3,9 +3,9 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.view.HealthChecks;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;

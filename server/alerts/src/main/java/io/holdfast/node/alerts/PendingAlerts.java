@@ -1,9 +1,9 @@
 package io.holdfast.node.alerts;
 
 import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.Timing;
-import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.JobRecord;

@@ -3,8 +3,8 @@ package io.holdfast.node.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.view.HealthChecks;
-import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.health.HealthChecks;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.Optional;

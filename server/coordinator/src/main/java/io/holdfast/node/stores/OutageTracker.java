@@ -1,6 +1,6 @@
 package io.holdfast.node.stores;
 
-import io.holdfast.node.view.HealthChecks.Fact;
+import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.util.HashMap;

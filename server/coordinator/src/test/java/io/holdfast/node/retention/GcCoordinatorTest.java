@@ -2,8 +2,8 @@ package io.holdfast.node.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.view.HealthChecks;
 import io.holdfast.replication.state.GcRun;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;

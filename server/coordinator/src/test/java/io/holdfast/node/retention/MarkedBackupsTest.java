@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.gc.SiteRetentionPlan;
 import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.health.BackupMarkHealthChecks;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.view.BackupMarkHealthChecks;
-import io.holdfast.node.view.HealthChecks;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;

@@ -3,7 +3,7 @@ package io.holdfast.node.stores;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.view.HealthChecks;
+import io.holdfast.node.health.HealthChecks;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Site;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.holdfast.node.history;
 
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistoryRun.Outcome;
+import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.jobs.BackupStartTimes;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.view.BackupFreshness;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;

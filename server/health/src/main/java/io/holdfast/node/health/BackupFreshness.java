@@ -1,0 +1,411 @@
+package io.holdfast.node.health;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.health.HealthChecks.Run;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.jobs.BackupStartTimes;
+import io.holdfast.node.jobs.ClientUploadQuota;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.jobs.RpoCompliance;
+import io.holdfast.node.jobs.RtoCompliance;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.ReplicationWaitRules;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TimeSpan;
+import io.holdfast.standard.Uuid7;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Computes the age of each client's newest good backup, and the outcomes of its scheduled and newest backups. Pure. Scans the
+ * newest jobs of every client.
+ */
+public final class BackupFreshness {
+    private BackupFreshness() {}
+
+    /** Returns the backup problems of all clients that are not retired. */
+    public static List<Fact> facts(StateQueries lookup, Instant now) {
+        ClusterState state = lookup.state();
+        Map<UUID, Long> open = new HashMap<>();
+        for (JobRecord job : state.openJobs()) {
+            if (job.isLiveBackup()) {
+                open.merge(job.client(), job.openedMicros(), Math::max);
+            }
+        }
+        Set<UUID> revoked = revoked(state);
+        List<Fact> facts = new ArrayList<>();
+        BackupStartTimes turns = new BackupStartTimes(lookup, now);
+        for (Client client : lookup.clients()) {
+            if (client.view().retired()) {
+                continue;
+            }
+            Site active = state.epoch().site();
+            boolean suspended = lookup.suspension(client, active).isPresent();
+            Optional<Instant> started =
+                    turns.judged(client, HealthChecks.LATE)
+                            .filter(due -> micros(due) >= plannedMicros(lookup, client));
+            long good = backed(state, client.id(), now).orElse(0L);
+            JobRecord last = newest(state, client, now).orElse(null);
+            if (client.view().roaming()) {
+                long since = Math.max(good, addedMicros(client.id()));
+                if (micros(now) - since > client.view().awayLimit().toMillis() * 1000) {
+                    facts.add(
+                            new Fact.Stated(
+                                    ClientHealthChecks.away(
+                                            client.view(), good, revoked.contains(client.id()))));
+                }
+                started = Optional.empty();
+            }
+            if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
+                facts.add(new Fact.Suspended(client.view().name(), good, active));
+            } else if (started.filter(due -> micros(due) > good).isPresent()) {
+                facts.add(fact(state, client, good, started.get(), open));
+            } else if (last != null && !last.isGoodBackup() && last.openedMicros() > good) {
+                facts.add(
+                        new Fact.NotGood(
+                                client.view().name(), good, last.openedMicros(), run(last)));
+            } else if (last != null && leftOut(last) > 0) {
+                facts.add(
+                        new Fact.LeftOut(
+                                client.view().name(),
+                                leftOut(last),
+                                last.openedMicros(),
+                                last.id().toString()));
+            } else if (last != null
+                    && last.state() == JobState.COMPLETE_WITH_WARNINGS
+                    && last.totals().files() == 0) {
+                facts.add(new Fact.Empty(client.view().name(), last.id().toString()));
+            }
+            if (last != null
+                    && last.row()
+                            .filter(r -> r.optional().containsKey(JobRecord.AFTER_FAILED))
+                            .isPresent()) {
+                facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
+            }
+        }
+        for (Client client : lookup.clients()) {
+            state.backedMicros(client.id())
+                    .filter(at -> Moment.isToCome(at, micros(now)))
+                    .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
+        }
+        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
+        for (Client client : lookup.clients()) {
+            RpoCompliance point = points.get(client.id());
+            // An outage of the other site is reported once, not for each client.
+            boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
+            if (point != null
+                    && !client.view().roaming()
+                    && ((away ? point.isLate(micros(now)) : point.isMissed(micros(now)))
+                            || point.isTooSlow())) {
+                facts.add(
+                        new Fact.Rpo(
+                                client.view().name(),
+                                client.view().group(),
+                                point.target(),
+                                micros(now) - point.greenMicros(),
+                                point.takes(),
+                                point.isTooSlow()));
+            }
+        }
+        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
+        for (Client client : lookup.clients()) {
+            Optional.ofNullable(times.get(client.id()))
+                    .filter(RtoCompliance::isMissed)
+                    .ifPresent(time ->
+                            facts.add(
+                                    new Fact.Rto(
+                                            client.view().name(),
+                                            client.view().group(),
+                                            time.target(),
+                                            time.measured().orElseThrow().takes(),
+                                            time.measured().orElseThrow().atMicros())));
+        }
+        Map<UUID, Long> stranded = stranded(state);
+        for (Client client : lookup.clients()) {
+            Long began = stranded.get(client.id());
+            if (began != null) {
+                facts.add(new Fact.Stranded(client.view().name(), began));
+            }
+        }
+        return facts;
+    }
+
+    /** The backups that a lost site had acknowledged, and that are not known to be at this one. */
+    private static List<JobRecord> strandedJobs(ClusterState state) {
+        return state.lossLedger().stream()
+                .flatMap(entry -> state.job(entry.job()).stream())
+                .filter(job -> job.isGoodBackup() && job.isUnprotectedPiece() && !job.recovered())
+                .filter(job -> job.epoch().site() != state.epoch().site())
+                .toList();
+    }
+
+    /** Returns, for each client whose newest good backup is stranded at the lost site, when that backup began. */
+    private static Map<UUID, Long> stranded(ClusterState state) {
+        return strandedJobs(state).stream()
+                .filter(job ->
+                        state.backedMicros(job.client()).equals(Optional.of(job.openedMicros())))
+                .collect(Collectors.toMap(JobRecord::client, JobRecord::openedMicros, Math::max));
+    }
+
+    /** For each client, when the newest good backup began that the active site is known to have. */
+    public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
+        Set<UUID> clients = stranded(state).keySet();
+        return client -> {
+            Optional<Long> newest =
+                    clients.contains(client)
+                            ? state.jobsOf(client).stream()
+                                    .filter(job -> job.isGoodBackup() && job.isProtected())
+                                    .map(JobRecord::openedMicros)
+                                    .findFirst()
+                            : backed(state, client, now);
+            return newest.flatMap(began -> confirmedUntil(state, client, began));
+        };
+    }
+
+    /** Returns the start of the newest confirmed good backup at or before {@code beganMicros}. */
+    private static Optional<Long> confirmedUntil(
+            ClusterState state, UUID client, long beganMicros) {
+        Optional<Long> newest = Optional.of(beganMicros);
+        for (JobRecord job : state.jobsOf(client)) {
+            if (job.isGoodBackup() && job.openedMicros() <= beganMicros) {
+                if (!BackupFactsReader.isUnconfirmed(state, job)) {
+                    return newest.or(() -> Optional.of(job.openedMicros()));
+                }
+                newest = Optional.empty();
+            }
+        }
+        return newest;
+    }
+
+    /** Returns when a client's newest good backup began, ignoring backups dated in the future. */
+    private static Optional<Long> backed(ClusterState state, UUID client, Instant now) {
+        Optional<Long> newest = state.backedMicros(client);
+        return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
+                ? newest
+                : state.jobsOf(client).stream()
+                        .filter(JobRecord::isGoodBackup)
+                        .map(JobRecord::openedMicros)
+                        .filter(at -> !Moment.isToCome(at, micros(now)))
+                        .findFirst();
+    }
+
+    /** Returns the newest completed or failed backup of all of a client's sources. */
+    private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
+        for (JobRecord job : state.jobsOf(client.id())) {
+            if (job.isLiveBackup()
+                    && !Moment.isToCome(job.openedMicros(), micros(now))
+                    && (job.state().isComplete() || job.state() == JobState.FAILED)
+                    && !(JobMachine.isOther(job)
+                            && MachineHealthChecks.unconfirmed(state, client).isEmpty())
+                    && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {
+                return Optional.of(job);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns an entry for each client whose newest backup had warnings, which need not require attention. */
+    public static List<Need> warned(StateQueries lookup, Instant now) {
+        return lookup.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client ->
+                        newest(lookup.state(), client, now)
+                                .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
+                                .map(job ->
+                                        ClientHealthChecks.warned(client.view().name(), run(job)))
+                                .stream())
+                .toList();
+    }
+
+    private static long leftOut(JobRecord job) {
+        return job.row()
+                .map(row -> row.optional().get(JobRecord.LEFT_OUT))
+                .map(Long::parseLong)
+                .orElse(0L);
+    }
+
+    private static Run run(JobRecord job) {
+        return new Run(job.id().toString(), job.state().name(), job.reason(), job.message());
+    }
+
+    private static Fact fact(
+            ClusterState state, Client client, long good, Instant due, Map<UUID, Long> open) {
+        return new Fact.Backup(
+                client.view().name(),
+                good,
+                micros(due),
+                state.job(JobScheduler.jobId(client.id(), due.toEpochMilli()))
+                        .map(BackupFreshness::run),
+                Optional.ofNullable(open.get(client.id())));
+    }
+
+    /** Returns, by name, the seconds since each client's newest good backup began, or since it was added. Omits retired clients. */
+    public static Map<String, Double> ages(StateQueries lookup, Instant now) {
+        Map<String, Double> ages = new java.util.TreeMap<>();
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
+        for (Client client : lookup.clients()) {
+            if (!client.view().retired()) {
+                long since =
+                        restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
+                ages.put(client.view().name(), Math.max(0, (micros(now) - since) / 1e6));
+            }
+        }
+        return ages;
+    }
+
+    /** Returns the names of the clients that the active site backs up by schedule. */
+    public static Set<String> names(StateQueries lookup) {
+        return lookup.clients().stream()
+                .filter(c ->
+                        lookup.unbacked(c, lookup.state().epoch().site()).isEmpty()
+                                && JobScheduler.schedule(lookup, c).isPresent())
+                .map(c -> c.view().name())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** When each client was backed up last, and will be next; by name. */
+    public static List<ClientView> clients(StateQueries lookup, Instant now) {
+        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
+        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
+        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
+        BackupStartTimes turns = new BackupStartTimes(lookup, now);
+        Set<UUID> revoked = revoked(lookup.state());
+        return lookup.clients().stream()
+                .map(c ->
+                        client(
+                                lookup,
+                                c,
+                                turns.next(c).map(BackupFreshness::micros),
+                                restorable.apply(c.id()),
+                                Optional.ofNullable(points.get(c.id())),
+                                Optional.ofNullable(times.get(c.id())),
+                                revoked.contains(c.id()),
+                                now))
+                .toList();
+    }
+
+    /** Returns the revoked clients that have not enrolled a new agent. */
+    private static Set<UUID> revoked(ClusterState state) {
+        Set<UUID> revoked = new HashSet<>();
+        new ReplicationWaitRules(state)
+                .revokedUntil()
+                .forEach((id, second) -> {
+                    Instant until = Instant.ofEpochSecond(second);
+                    try {
+                        state.resource(id)
+                                .filter(client -> AgentPublicKey.areEnded(client.resource(), until))
+                                .ifPresent(_ -> revoked.add(id));
+                    } catch (FormatException e) {
+                        revoked.add(id); // no agent can authenticate with a malformed key
+                    }
+                });
+        return revoked;
+    }
+
+    private static ClientView.Rpo rpo(RpoCompliance point, Instant now) {
+        double takes = point.takes().toMillis() / 1e3;
+        return new ClientView.Rpo(
+                TimeSpan.of(point.target()),
+                (micros(now) - point.greenMicros()) / 1e6,
+                !point.isMissed(micros(now)),
+                takes,
+                point.isTooSlow() ? "its backups take longer than that" : null);
+    }
+
+    private static ClientView.Rto rto(RtoCompliance time) {
+        Optional<RtoCompliance.Measured> measured = time.measured();
+        return new ClientView.Rto(
+                TimeSpan.of(time.target()),
+                measured.map(m -> m.takes().toMillis() / 1e3).orElse(null),
+                measured.map(m -> Moment.of(m.atMicros())).orElse(null),
+                measured.map(_ -> !time.isMissed()).orElse(null));
+    }
+
+    private static ClientView client(
+            StateQueries lookup,
+            Client client,
+            Optional<Long> nextStart,
+            Optional<Long> lastMicros,
+            Optional<RpoCompliance> point,
+            Optional<RtoCompliance> time,
+            boolean revoked,
+            Instant now) {
+        Optional<String> unbacked = lookup.unbacked(client, lookup.state().epoch().site());
+        Optional<Moment> next =
+                nextStart
+                        .filter(_ -> unbacked.isEmpty())
+                        .map(at ->
+                                point.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
+                                        .orElse(at))
+                        .map(Moment::of);
+        String idle = unbacked.orElse("its group has no backup schedule");
+        return new ClientView(
+                client.id(),
+                client.view().name(),
+                lastMicros.map(Moment::of).orElse(null),
+                next.orElse(null),
+                next.isPresent() ? null : idle,
+                point.map(p -> rpo(p, now)).orElse(null),
+                time.map(BackupFreshness::rto).orElse(null),
+                quota(lookup, client, now).orElse(null),
+                ClientView.Facts.of(client.view(), revoked));
+    }
+
+    private static Optional<ClientView.Quota> quota(
+            StateQueries lookup, Client client, Instant now) {
+        try {
+            return ClientUploadQuota.of(lookup, client, micros(now))
+                    .map(q ->
+                            new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
+        } catch (ApiException e) {
+            return Optional.empty(); // its group or policy is gone, which is reported elsewhere
+        }
+    }
+
+    /** Returns when a client was added, from the timestamp in its id; 0 if the id has none. */
+    public static long addedMicros(UUID client) {
+        return client.version() == 7 ? Uuid7.epochMillis(client) * 1000 : 0;
+    }
+
+    private static long micros(Instant at) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, at);
+    }
+
+    /** Since when a client has had its present schedule, in epoch microseconds. No earlier start of that schedule was due. */
+    public static long plannedMicros(StateQueries lookup, Client client) {
+        ClusterState state = lookup.state();
+        return Stream.of(
+                        state.resource(client.id()),
+                        state.resource(Resource.Type.GROUP, client.view().group()),
+                        state.resource(Resource.Type.SCHEDULE, lookup.group(client).schedule()))
+                .flatMap(Optional::stream)
+                .mapToLong(r -> state.replannedMicros(r.resource().id()))
+                .reduce(addedMicros(client.id()), Math::max);
+    }
+}

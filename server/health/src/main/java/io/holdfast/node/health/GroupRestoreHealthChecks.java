@@ -1,0 +1,47 @@
+package io.holdfast.node.health;
+
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.GroupRestoreApi.GroupState;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.jobs.GroupRestoreRecord;
+import io.holdfast.replication.state.ClusterState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The {@link HealthChecks} for group restores. Pure. */
+public final class GroupRestoreHealthChecks {
+    /** Older restores appear only in {@code holdfast group restores}. */
+    private static final Duration TOLD = Duration.ofDays(1);
+
+    private GroupRestoreHealthChecks() {}
+
+    /** Returns a fact for each group whose last finished restore is incomplete. Ignores dry runs and cancelled restores. */
+    public static List<HealthChecks.Fact> facts(ClusterState state, long nowMicros) {
+        Map<String, GroupRestoreRecord> last = new TreeMap<>();
+        GroupRestoreRecord.all(state).reversed().stream()
+                .filter(job -> !job.terms().dryRun())
+                .filter(job -> job.state().hasEnded() && job.state() != GroupState.CANCELLED)
+                .sorted(Comparator.comparingLong(job -> job.course().endedMicros()))
+                .forEach(job -> last.put(job.terms().to(), job));
+        return last.values().stream()
+                .filter(job -> job.state() == GroupState.INCOMPLETE)
+                .filter(job -> nowMicros - job.course().endedMicros() <= HealthChecks.micros(TOLD))
+                .<HealthChecks.Fact>map(job ->
+                        new HealthChecks.Fact.GroupIncomplete(
+                                job.view(state, false), job.course().endedMicros()))
+                .toList();
+    }
+
+    static Need incomplete(HealthChecks.Fact.GroupIncomplete f) {
+        GroupRestore job = f.job();
+        return new Need(
+                "group-incomplete",
+                "group " + job.to(),
+                "The restore of group '%s' has ended incomplete at %s: %s"
+                        .formatted(job.to(), HealthChecks.time(f.endedMicros()), job.summary()),
+                "holdfast group restores " + job.id());
+    }
+}

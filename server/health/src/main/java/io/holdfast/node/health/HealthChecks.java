@@ -1,0 +1,687 @@
+package io.holdfast.node.health;
+
+import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.Sizes;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.config.NodeStartHint;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.ClientNames;
+import io.holdfast.replication.site.HostHealthReport;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.AbsentMember;
+import io.holdfast.standard.DeviceResource;
+import io.holdfast.standard.EndReason;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.HandshakeLimiter.Flood;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Derives the problems that need attention from known facts. Pure. Each kind of {@link Fact} has its rule here, and nowhere else:
+ * status, its exit code and the metrics say the same.
+ */
+public final class HealthChecks {
+    /** A scheduled backup starts within this time, even if a new leader has to take over first. */
+    public static final Duration LATE = Duration.ofMinutes(5);
+
+    /** Synchronized clocks agree within a second, and an operator's signature is valid for five minutes. */
+    static final Duration CLOCK = Duration.ofMinutes(1);
+
+    /** A disk that is forecast to fill within this time is reported. */
+    static final Duration FULL = Duration.ofDays(7);
+
+    /** Long enough for a node to restart. */
+    static final Duration SILENT = Duration.ofMinutes(1);
+
+    /** Longer than a brief outage of the WAN link. */
+    static final Duration ABSENT = Duration.ofSeconds(10);
+
+    /** Chunks are replicated as they are written, so a backup should be at both sites this long after its end. */
+    static final Duration SHIPPED = Duration.ofMinutes(10);
+
+    /** A long first backup may legitimately block deletion for this long. */
+    static final Duration KEPT = Duration.ofDays(3);
+
+    private static final int MAX_SAID = 120;
+
+    private HealthChecks() {}
+
+    /**
+     * The outcome of a backup job.
+     *
+     * @param job the job's id
+     * @param message untrusted: the client may have written it
+     */
+    record Run(String job, String state, EndReason reason, String message) {
+        /** Returns one short line. The client's text is quoted, so that it cannot pass for the server's advice. */
+        String words() {
+            String said = message.replaceAll("[\\s\"]+", " ").strip();
+            return said.isEmpty() ? state : state + ", \"" + shortened(said) + "\"";
+        }
+
+        /** Cuts a long message after a sentence, if one ends near the limit. */
+        private static String shortened(String said) {
+            int end = said.lastIndexOf(". ", MAX_SAID);
+            return said.length() > MAX_SAID && end > MAX_SAID / 2
+                    ? said.substring(0, end)
+                    : LogSanitizer.of(said, MAX_SAID);
+        }
+    }
+
+    /** An observation that may need attention. */
+    public sealed interface Fact {
+        /**
+         * A formerly active site that awaits confirmation that it still is.
+         *
+         * @param others the nodes that could confirm it
+         * @param isNew whether the cluster has never started, in which case the site cannot continue alone
+         */
+        record UnconfirmedSite(Site site, List<String> others, boolean isNew) implements Fact {}
+
+        /**
+         * No node of the active site responds to this node, which is at another site.
+         *
+         * @param sinceMicros when one last responded
+         * @param automatic whether failover happens automatically once the witness agrees
+         */
+        record ActiveSilent(Site active, long sinceMicros, boolean automatic) implements Fact {}
+
+        /**
+         * Changes and data that are at the active site only.
+         *
+         * @param silent the other site, when none of its nodes answers
+         */
+        record AtRisk(
+                String replication,
+                long sinceMicros,
+                long changes,
+                int pieces,
+                long bytes,
+                boolean refusesWrites,
+                Optional<Site> silent)
+                implements Fact {}
+
+        /** A site that a failover has replaced, and that must reconcile with the active site. */
+        record Fenced(Site site, String epoch, Site active) implements Fact {}
+
+        /** A site that is being removed. {@code own} is true if the reporting node belongs to it. */
+        record Leaving(Site site, boolean own) implements Fact {}
+
+        /** A step of the site state machine that is failing on a node. */
+        record Stuck(String node, String problem) implements Fact {}
+
+        /** A lost storage whose jobs use the other site's store. */
+        record StorageLost(String storage, long sinceMicros, Site servedAt) implements Fact {}
+
+        /** A returned site's changes that no operator has signed off yet. */
+        record Returned(Site site, int resources) implements Fact {}
+
+        /**
+         * A client that misses its RPO, or cannot meet it.
+         *
+         * @param exposureMicros the span of changes that would be lost now
+         * @param backupDuration how long its backups take
+         * @param tooSlow whether they take longer than the target
+         */
+        record Rpo(
+                String client,
+                String group,
+                Duration target,
+                long losesMicros,
+                Duration takes,
+                boolean tooSlow)
+                implements Fact {}
+
+        /**
+         * A client whose estimated restore time exceeds its RTO.
+         *
+         * @param atMicros when the restore began on which the estimate is based
+         */
+        record Rto(String client, String group, Duration target, Duration takes, long atMicros)
+                implements Fact {}
+
+        /**
+         * A storage or a catalog in use that does not answer the leader.
+         *
+         * @param type {@code storage} or {@code catalog}
+         * @param endpoint where it is dialled
+         */
+        record Unanswered(String type, Endpoint endpoint, Site site, long sinceMicros)
+                implements Fact {}
+
+        /**
+         * Backups that have not reached the other site, although its nodes respond. Time and client are those of the oldest.
+         *
+         * @param awaited false if only revoked clients' backups remain; until then those are omitted, so that they hide no
+         *     others
+         */
+        record NotShipped(int pieces, long endedMicros, String client, boolean awaited)
+                implements Fact {
+            public static Optional<NotShipped> of(ClusterState state) {
+                List<JobRecord> awaited = state.awaitedPieces();
+                List<JobRecord> behind = awaited.isEmpty() ? state.unprotectedPieces() : awaited;
+                return behind.stream()
+                        .min(Comparator.comparingLong(JobRecord::endedMicros))
+                        .map(oldest ->
+                                new NotShipped(
+                                        behind.size(),
+                                        oldest.endedMicros(),
+                                        ClientNames.of(state, oldest.row().orElseThrow()),
+                                        !awaited.isEmpty()));
+            }
+        }
+
+        /** A leader whose clock has jumped ahead, and how much longer expiry is suspended. */
+        record ClockJumped(String node, long pauseMicros) implements Fact {}
+
+        /** A store whose newest mark or sweep has failed, and why. */
+        record CollectionFailed(Endpoint storage, Site site, String why) implements Fact {}
+
+        /** A client whose newest good backup only a lost site is known to have. */
+        record Stranded(String client, long beganMicros) implements Fact {}
+
+        /** A client whose newest backup has no file at all. */
+        record Empty(String client, String job) implements Fact {}
+
+        /** A client whose post-backup hook failed in its newest backup. */
+        record AfterFailed(String client, String job) implements Fact {}
+
+        /** A description of damage in a site's stores. */
+        record Damage(Site site, String what) implements Fact {}
+
+        /** A pool member that is or was away, the device that names it, and whether its pool still has it. */
+        record MemberAbsent(AbsentMember member, DeviceResource device, boolean inPool)
+                implements Fact {}
+
+        /** A description of a catalog row that could not be replicated. */
+        record SetAside(String what) implements Fact {}
+
+        /** A node that cannot write its store's copy of the cluster state. */
+        record RecordNotCopied(String node, String why) implements Fact {}
+
+        /** A node that cannot write the audit log. */
+        record AuditNotKept(String node, String why) implements Fact {}
+
+        /**
+         * A node that did not respond to the latest poll.
+         *
+         * @param lastSeenMicros when it last responded; 0 for never
+         */
+        record UnreachableNode(String node, Site site, long heardMicros) implements Fact {}
+
+        /** A node's disk. For a store's disk, also whether it refuses backups, and the clients that have uploaded most. */
+        record Disk(
+                String node,
+                HostHealthReport.Disk disk,
+                boolean refuses,
+                List<SpaceHealthChecks.HeavySender> senders)
+                implements Fact {}
+
+        /** A store's bucket, if any, with the devices that the store serves and the clients that have uploaded most. */
+        record BucketState(
+                String node,
+                Optional<HostHealthReport.BucketState> bucket,
+                List<DeviceResource> devices,
+                List<SpaceHealthChecks.HeavySender> senders)
+                implements Fact {}
+
+        /** The number of chunks in a store's index, and how many more fit in its memory. */
+        record Index(String node, long chunks, long free) implements Fact {}
+
+        /** The offset of each node's clock from that of one reference node. */
+        record Clocks(Map<String, Long> ahead) implements Fact {}
+
+        /** A web console that has fallen back to the node's own certificate ({@code runs}), or has not started. */
+        record Console(String node, boolean runs, String why) implements Fact {}
+
+        /** A flood on a node's port, and the client at its source address, if there is exactly one. */
+        record Flooded(String node, Flood flood, Optional<String> client) implements Fact {}
+
+        /** A client whose agent's address accepts no connections. */
+        record AgentSilent(String client, Endpoint address, long sinceMicros, boolean neverReached)
+                implements Fact {}
+
+        /** A problem that is already worded for display. */
+        record Stated(Need need) implements Fact {}
+
+        /** An alert that a node cannot send. */
+        record UnsentAlert(String node, HostHealthReport.UnsentAlert mute) implements Fact {}
+
+        /** A certificate that expires soon. */
+        record Certificate(HostHealthReport.ExpiringCertificate ending) implements Fact {}
+
+        /**
+         * A client that is backed up by schedule.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         * @param dueMicros its last scheduled start that is at least {@link #BACKUP_START_GRACE} ago
+         * @param run the outcome of that start; empty if no job was opened
+         * @param openMicros when its running backup began, if there is one
+         */
+        record Backup(
+                String client,
+                long goodMicros,
+                long dueMicros,
+                Optional<Run> run,
+                Optional<Long> openMicros)
+                implements Fact {}
+
+        /** A client with backups dated in the future, and the time of the newest. */
+        record OfFuture(String client, long beganMicros) implements Fact {}
+
+        /**
+         * A client that has missed a scheduled backup because the active site cannot reach it.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         */
+        record Suspended(String client, long goodMicros, Site active) implements Fact {}
+
+        /**
+         * A client whose newest backup failed or lacks a source.
+         *
+         * @param goodMicros when its newest good backup began; 0 for never
+         * @param beganMicros when the failed backup began
+         */
+        record NotGood(String client, long goodMicros, long beganMicros, Run run) implements Fact {}
+
+        /** A client whose newest backup is good, except for {@code count} files and folders that its agent could not read. */
+        record LeftOut(String client, long count, long beganMicros, String job) implements Fact {}
+
+        /**
+         * Expired data that a storage cannot delete, because older jobs are still running.
+         *
+         * @param sinceMicros when it could otherwise have been deleted
+         * @param clients the clients of those jobs
+         */
+        record Undeletable(String storage, Site site, long sinceMicros, List<String> clients)
+                implements Fact {}
+
+        /** A request that awaits a second approver. {@code what} completes the phrase "asks to". */
+        record PendingApproval(UUID request, String by, String what) implements Fact {}
+
+        /** A data-owner issue with the named client, owner or portal. */
+        record OfOwners(OwnerHealthChecks.Topic matter, String name, long micros) implements Fact {}
+
+        /** The last restore of a group, after which some device lacks its settings. */
+        record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
+
+        /** A client's backup is suspect, or bad without a good one after it. */
+        record Marked(String client, BackupMarks.MarkedBackup backup) implements Fact {}
+
+        /** A method that cannot be pushed to some agents of a site, with the result for each. */
+        record NotPushed(List<Check> checks) implements Fact {}
+
+        /** A security alarm. */
+        record Alarm(
+                String subject,
+                boolean ofDevice,
+                String kind,
+                long count,
+                long lastMicros,
+                String message)
+                implements Fact {}
+    }
+
+    /** One line for each thing that needs attention, in the order of the facts. */
+    public static List<Need> of(List<Fact> facts, long nowMicros) {
+        List<Need> needs = new ArrayList<>();
+        for (Fact fact : facts) {
+            switch (fact) {
+                case Fact.UnconfirmedSite f -> needs.add(waits(f));
+                case Fact.ActiveSilent f -> activeSilent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Leaving f -> needs.add(leaving(f));
+                case Fact.AtRisk f -> needs.add(atRisk(f));
+                case Fact.Fenced f ->
+                        needs.add(
+                                new Need(
+                                        "fenced",
+                                        "site " + f.site().word(),
+                                        "Site "
+                                                + f.site().word()
+                                                + " was fenced by failover "
+                                                + f.epoch()
+                                                + ": it takes no backups until it has reconciled with site "
+                                                + f.active().word(),
+                                        "holdfast reconcile"));
+                case Fact.Stuck f ->
+                        needs.add(
+                                new Need(
+                                        "stuck",
+                                        "node " + f.node(),
+                                        "Node " + f.node() + " is stuck: " + f.problem(),
+                                        "holdfast reconcile"));
+                case Fact.StorageLost f ->
+                        needs.add(
+                                new Need(
+                                        "storage-lost",
+                                        "storage " + f.storage(),
+                                        "Storage "
+                                                + f.storage()
+                                                + " has been lost since "
+                                                + time(f.sinceMicros())
+                                                + ": its jobs use the store of site "
+                                                + f.servedAt().word()
+                                                + "; fail back once it is repaired",
+                                        "holdfast storage failback " + f.storage()));
+                case Fact.Returned f ->
+                        needs.add(
+                                new Need(
+                                        "returned",
+                                        "site " + f.site().word(),
+                                        "Site "
+                                                + f.site().word()
+                                                + " returned with "
+                                                + f.resources()
+                                                + " changed resources; before failback, review them (holdfast reconcile) and sign",
+                                        "holdfast reconcile sign"));
+                case Fact.Damage f ->
+                        needs.add(
+                                new Need(
+                                        "damage",
+                                        "store of site " + f.site().word(),
+                                        "Store of site " + f.site().word() + ": " + f.what(),
+                                        "holdfast verify"));
+                case Fact.MemberAbsent f -> needs.add(PoolHealthChecks.absent(f));
+                case Fact.SetAside f ->
+                        needs.add(
+                                new Need(
+                                        "row-set-aside",
+                                        "catalog",
+                                        f.what(),
+                                        "holdfast storage list"));
+                case Fact.RecordNotCopied f -> needs.add(StateOnDiskHealthChecks.notCopied(f));
+                case Fact.AuditNotKept f -> needs.add(StateOnDiskHealthChecks.auditNotKept(f));
+                case Fact.UnreachableNode f -> silent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
+                case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
+                case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
+                case Fact.Stranded f -> needs.add(ClientHealthChecks.stranded(f));
+                case Fact.Empty f -> needs.add(ClientHealthChecks.empty(f));
+                case Fact.AfterFailed f -> needs.add(ClientHealthChecks.afterFailed(f));
+                case Fact.Disk f -> SpaceHealthChecks.disk(f, nowMicros).ifPresent(needs::add);
+                case Fact.UnsentAlert f -> needs.add(mute(f));
+                case Fact.BucketState f -> needs.addAll(BucketHealthChecks.of(f, nowMicros));
+                case Fact.Index f -> index(f).ifPresent(needs::add);
+                case Fact.ClockJumped f -> needs.add(NodeHealthChecks.clockJumped(f));
+                case Fact.Clocks f -> needs.addAll(NodeHealthChecks.clocks(f));
+                case Fact.Flooded f -> needs.add(NodeHealthChecks.flooded(f));
+                case Fact.Stated f -> needs.add(f.need());
+                case Fact.Console f -> needs.add(NodeHealthChecks.console(f));
+                case Fact.AgentSilent f ->
+                        ClientHealthChecks.silent(f, nowMicros).ifPresent(needs::add);
+                case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
+                case Fact.Backup f -> ClientHealthChecks.backup(f).ifPresent(needs::add);
+                case Fact.OfFuture f -> needs.add(ClientHealthChecks.ofFuture(f));
+                case Fact.Suspended f -> needs.add(ClientHealthChecks.suspended(f));
+                case Fact.NotGood f -> needs.add(ClientHealthChecks.notGood(f));
+                case Fact.LeftOut f -> needs.add(ClientHealthChecks.leftOut(f));
+                case Fact.Rpo f -> needs.add(ClientHealthChecks.rpo(f));
+                case Fact.Rto f -> needs.add(ClientHealthChecks.rto(f));
+                case Fact.PendingApproval f -> needs.add(AccessHealthChecks.asked(f));
+                case Fact.OfOwners f -> needs.add(OwnerHealthChecks.of(f, nowMicros));
+                case Fact.Undeletable f -> kept(f, nowMicros).ifPresent(needs::add);
+                case Fact.Marked f -> needs.add(BackupMarkHealthChecks.marked(f));
+                case Fact.GroupIncomplete f -> needs.add(GroupRestoreHealthChecks.incomplete(f));
+                case Fact.NotPushed f -> needs.add(MethodHealthChecks.notPushed(f));
+                case Fact.Alarm f -> AlarmHealthChecks.of(f, nowMicros).ifPresent(needs::add);
+            }
+        }
+        return List.copyOf(needs);
+    }
+
+    private static Need waits(Fact.UnconfirmedSite f) {
+        String site = f.site().word();
+        if (f.isNew()) {
+            return new Need(
+                    "waits",
+                    "site " + site,
+                    "Site "
+                            + site
+                            + " accepts no writes yet: a new cluster begins when"
+                            + " both sites have started, and this one waits for "
+                            + String.join(" or ", f.others())
+                            + "; start it there",
+                    NodeStartHint.command(f.others().getFirst()));
+        }
+        return new Need(
+                "waits",
+                "site " + site,
+                "Site "
+                        + site
+                        + " accepts no writes yet: it waits to hear from "
+                        + String.join(" or ", f.others())
+                        + " that the other site has not taken over. Start one"
+                        + " of them; only when that site is lost, continue alone",
+                "holdfast failover --site " + site);
+    }
+
+    private static Optional<Need> activeSilent(Fact.ActiveSilent f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String site = f.active().word();
+        return Optional.of(
+                new Need(
+                        "active-silent",
+                        "site " + site,
+                        "Site "
+                                + site
+                                + ", which is active, has not answered since "
+                                + time(f.sinceMicros())
+                                + ": its state is unknown, and backups may have"
+                                + " stopped. Start it again; if it is lost, take over"
+                                + (f.automatic()
+                                        ? " (this happens automatically once the witness confirms the loss)"
+                                        : ""),
+                        "holdfast failover"));
+    }
+
+    private static Need leaving(Fact.Leaving f) {
+        String site = f.site().word();
+        return new Need(
+                "site-leaves",
+                "site " + site,
+                "Site "
+                        + site
+                        + " is being removed"
+                        + (f.own()
+                                ? ", or has been: this node does not know the cluster's state"
+                                : ""),
+                "holdfast site remove " + site);
+    }
+
+    private static Need atRisk(Fact.AtRisk f) {
+        return new Need(
+                "rpo-at-risk",
+                "replication",
+                "RPO AT RISK since "
+                        + time(f.sinceMicros())
+                        + ": replication is "
+                        + f.replication()
+                        + ", "
+                        + f.changes()
+                        + (f.changes() == 1 ? " change and " : " changes and ")
+                        + f.pieces()
+                        + (f.pieces() == 1 ? " backup with " : " backups with ")
+                        + Sizes.of(f.bytes())
+                        + " are at one site only"
+                        + (f.refusesWrites() ? "; ack policy protection: writes are refused" : "")
+                        + f.silent()
+                                .map(s -> "; no node of site " + s.word() + " answers")
+                                .orElse(""),
+                f.refusesWrites()
+                        ? "holdfast ack-policy availability"
+                        : f.silent().isPresent()
+                                ? NodeStartHint.command(ClusterPlan.nodeId(f.silent().get(), 1))
+                                : "holdfast storage list");
+    }
+
+    private static Optional<Need> silent(Fact.UnreachableNode f, long nowMicros) {
+        if (nowMicros - f.heardMicros() < micros(SILENT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "no-answer",
+                        "node " + f.node(),
+                        "Node "
+                                + f.node()
+                                + " of site "
+                                + f.site().word()
+                                + (f.heardMicros() == 0
+                                        ? " has not answered yet"
+                                        : " has not answered since " + time(f.heardMicros()))
+                                + "; start it there",
+                        NodeStartHint.command(f.node())));
+    }
+
+    private static Optional<Need> unanswered(Fact.Unanswered f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+            return Optional.empty();
+        }
+        String subject = f.type() + " " + f.endpoint();
+        return Optional.of(
+                new Need(
+                        "unreachable",
+                        subject,
+                        "The %s of site %s has not answered since %s: no backup gets there."
+                                        .formatted(subject, f.site().word(), time(f.sinceMicros()))
+                                + " Check its address, and that no firewall closes its port",
+                        f.site() == Site.DR
+                                ? "holdfast replication list"
+                                : f.type().equals("catalog")
+                                        ? "holdfast catalog list"
+                                        : "holdfast device list"));
+    }
+
+    private static Optional<Need> notShipped(Fact.NotShipped f, long nowMicros) {
+        if (nowMicros - f.endedMicros() < micros(SHIPPED)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "not-shipped",
+                        "replication",
+                        "RPO AT RISK since "
+                                + time(f.endedMicros())
+                                + ": "
+                                + f.pieces()
+                                + (f.pieces() == 1 ? " backup has" : " backups have")
+                                + " not reached the other site, though its nodes answer; the oldest is of client "
+                                + f.client()
+                                + (f.awaited()
+                                        ? ". If that client is compromised, revoke it to stop waiting for them"
+                                        : ", which was revoked: replication does not wait for them. Expire them to discard them; those that are not listed: holdfast expire --client "
+                                                + f.client()),
+                        "holdfast storage list"));
+    }
+
+    private static Need collectionFailed(Fact.CollectionFailed f) {
+        String store = f.storage() + " at site " + f.site().word();
+        return new Need(
+                "deletion-fails",
+                "storage " + store,
+                "Storage " + store + " cannot delete what has expired: " + f.why(),
+                "holdfast gc status");
+    }
+
+    private static Need mute(Fact.UnsentAlert f) {
+        String alert = f.mute().alert();
+        return new Need(
+                "alert-fails",
+                "alert " + alert + " at node " + f.node(),
+                "Node " + f.node() + " cannot send alert " + alert + ": " + f.mute().why(),
+                "holdfast alert test " + alert);
+    }
+
+    private static Optional<Need> index(Fact.Index f) {
+        if (f.free() > (f.chunks() + f.free()) / 10) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "index",
+                        "node " + f.node(),
+                        "The store of node "
+                                + f.node()
+                                + " has "
+                                + f.chunks()
+                                + " chunks, and memory for "
+                                + f.free()
+                                + " more; then clients are refused. Give its server more memory (-Xmx in"
+                                + " HOLDFAST_JAVA_OPTS), and start it again. Check which clients sent them",
+                        "holdfast jobs"));
+    }
+
+    private static Need certificate(HostHealthReport.ExpiringCertificate ending, long nowMicros) {
+        boolean ofAgent = ending.identity().startsWith("agent/");
+        return new Need(
+                "certificate",
+                ending.identity(),
+                "The certificate of "
+                        + ending.name()
+                        + (ending.untilMicros() <= nowMicros ? " expired at " : " expires at ")
+                        + time(ending.untilMicros())
+                        + (ofAgent
+                                ? ": "
+                                        + (ending.problem().isEmpty()
+                                                ? "renewal is late"
+                                                : ending.problem())
+                                : ""),
+                ofAgent ? "holdfast certificates" : "holdfast certificates renew");
+    }
+
+    private static Optional<Need> kept(Fact.Undeletable f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(KEPT)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Need(
+                        "deletion-waits",
+                        "storage " + f.storage(),
+                        "Storage "
+                                + f.storage()
+                                + " at site "
+                                + f.site().word()
+                                + " has deleted nothing since "
+                                + time(f.sinceMicros())
+                                + ": it waits for jobs that began before"
+                                + (f.clients().isEmpty()
+                                        ? ""
+                                        : ", of client " + String.join(", ", f.clients()))
+                                + ". Cancel any that are stuck",
+                        "holdfast jobs"));
+    }
+
+    static long micros(Duration duration) {
+        return TimeUnit.MICROSECONDS.convert(duration);
+    }
+
+    /** Formats a time in UTC, to the second. */
+    static String time(long micros) {
+        return Instant.EPOCH
+                .plus(micros, ChronoUnit.MICROS)
+                .truncatedTo(ChronoUnit.SECONDS)
+                .toString();
+    }
+
+    static String span(long micros) {
+        Duration d = Duration.ofSeconds(Math.round(micros / 1e6));
+        return d.toDays() > 1
+                ? d.toDays() + " days"
+                : d.toHours() > 1 ? d.toHours() + " hours" : d.toSeconds() + " seconds";
+    }
+}

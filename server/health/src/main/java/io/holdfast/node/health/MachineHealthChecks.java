@@ -1,0 +1,112 @@
+package io.holdfast.node.health;
+
+import io.holdfast.common.TerminalEscaper;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.Counts;
+import io.holdfast.node.api.StatusView;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.util.List;
+import java.util.Optional;
+
+/** Reports the clients whose machine has taken over, and is backed up without being confirmed. Pure. */
+public final class MachineHealthChecks {
+    private MachineHealthChecks() {}
+
+    public static List<HealthChecks.Fact> facts(StateQueries lookup) {
+        return lookup.clients().stream()
+                .filter(client -> !client.view().retired())
+                .flatMap(client -> need(lookup.state(), client).stream())
+                .<HealthChecks.Fact>map(HealthChecks.Fact.Stated::new)
+                .toList();
+    }
+
+    /**
+     * Names the clients whose machine has taken over but has no backup yet. Only a note, so that {@code status} exits with 0
+     * after a healthy switchover.
+     */
+    public static Optional<String> note(StateQueries lookup) {
+        ClusterState state = lookup.state();
+        List<String> names =
+                lookup.clients().stream()
+                        .filter(client ->
+                                !client.view().retired()
+                                        && !unconfirmed(state, client).isEmpty()
+                                        && need(state, client).isEmpty())
+                        .map(client -> client.view().name())
+                        .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "The machine that has taken over may have outdated data, for %s: %s. Restore onto it before you start its applications; see: holdfast client confirm --help"
+                                .formatted(
+                                        Counts.of(names.size(), "client"),
+                                        AgentReportTruncator.line(String.join(", ", names))));
+    }
+
+    /** The sources for which the machine at the active site is not in service. */
+    static List<String> unconfirmed(ClusterState state, StateQueries.Client client) {
+        MachinesInService machines = MachinesInService.of(state, client.id());
+        return machines
+                .unconfirmed(
+                        client.view().sources(),
+                        MachinesInService.addressed(client.view(), state.epoch().site()),
+                        Long.MAX_VALUE)
+                .stream()
+                .filter(source -> !machines.isReplicated(source))
+                .toList();
+    }
+
+    private static Optional<StatusView.Need> need(ClusterState state, StateQueries.Client client) {
+        List<String> sources = unconfirmed(state, client);
+        if (sources.isEmpty()) {
+            return Optional.empty();
+        }
+        String name = client.view().name();
+        return state.jobsOf(client.id()).stream()
+                .filter(job ->
+                        job.epoch().equals(state.epoch())
+                                && !JobMachine.isOther(job)
+                                && BackupFactsReader.isUnconfirmed(state, job))
+                .findFirst()
+                .map(job ->
+                        new StatusView.Need(
+                                "unconfirmed",
+                                "client " + name,
+                                "The backups of client %s are unconfirmed, and restores skip them: its machine (%s) has taken over, and is not known to have the current data of %s. Restore that onto it %s. Only if it has the right data already, confirm it"
+                                        .formatted(
+                                                name,
+                                                BackupFacts.of(job.row().orElseThrow())
+                                                        .machineName(),
+                                                AgentReportTruncator.line(
+                                                        String.join(", ", sources)),
+                                                restoreAdvice(name, sources.getFirst())),
+                                "holdfast client confirm " + name));
+    }
+
+    /** Names the restore that puts a machine into service for a source. */
+    static String restoreAdvice(String client, String source) {
+        String command =
+                "(holdfast restore " + TerminalEscaper.quoted(client + ":" + source) + " --target ";
+        String method = Source.isNamed(source) ? Source.parse(source).method() : Source.FILES;
+        if (method.equals(Source.FILES)) {
+            return command + TerminalEscaper.quoted(source) + " --overwrite changed)";
+        }
+        if (method.equals(Source.SNAP)) {
+            return command + "FOLDER) and confirm it: a snapshot cannot be written";
+        }
+        return command
+                + (WalSource.isBase(source)
+                        ? "'pgbase:///DATA_FOLDER?trusted', with --until latest if its WAL is shipped"
+                        : TerminalEscaper.quoted(
+                                        source + (source.contains("?") ? "," : "?") + "trusted")
+                                + " --overwrite")
+                + "), unless the other machine was compromised: a trusted dump can run code";
+    }
+}

@@ -1,0 +1,46 @@
+package io.holdfast.node.health;
+
+import io.holdfast.node.api.MethodApi.Check;
+import io.holdfast.node.api.StatusView.Need;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The {@link HealthChecks} for methods that do not reach agents. Pure. */
+public final class MethodHealthChecks {
+    private static final int MOST_NAMED = 5;
+
+    private MethodHealthChecks() {}
+
+    /** Returns one fact per method, however many agents lack it. */
+    public static Stream<HealthChecks.Fact> facts(List<Check> failures) {
+        return failures.stream()
+                .collect(Collectors.groupingBy(Check::method, TreeMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .map(HealthChecks.Fact.NotPushed::new);
+    }
+
+    static Need notPushed(HealthChecks.Fact.NotPushed f) {
+        Check first = f.checks().getFirst();
+        int more = f.checks().size() - MOST_NAMED;
+        boolean alike = f.checks().stream().map(Check::problem).distinct().count() == 1;
+        return new Need(
+                "not-pushed",
+                "method " + first.method() + " at site " + first.site(),
+                "Method %s cannot be delivered to %s %s%s at site %s%s: %s"
+                        .formatted(
+                                first.method(),
+                                f.checks().size() > 1 ? "clients" : "client",
+                                f.checks().stream()
+                                        .limit(MOST_NAMED)
+                                        .map(Check::client)
+                                        .collect(Collectors.joining(", ")),
+                                more > 0 ? " and " + more + " more" : "",
+                                first.site(),
+                                alike ? "" : ", for several reasons. For " + first.client(),
+                                first.problem()),
+                "holdfast method show " + first.method());
+    }
+}

@@ -1,0 +1,94 @@
+package io.holdfast.node.health;
+
+import static io.holdfast.node.health.HealthChecks.CLOCK;
+import static io.holdfast.node.health.HealthChecks.micros;
+import static io.holdfast.node.health.HealthChecks.span;
+
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.HealthChecks.Fact;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The {@link HealthChecks} for a node's console, ports and clock. Pure. */
+final class NodeHealthChecks {
+    private NodeHealthChecks() {}
+
+    static Need console(Fact.Console f) {
+        return new Need(
+                "console",
+                "node " + f.node(),
+                f.runs()
+                        ? "Node " + f.node() + ": " + f.why()
+                        : "The console of node "
+                                + f.node()
+                                + " has not started. "
+                                + f.why()
+                                + ". Fix that, and restart the node",
+                "holdfast node show " + f.node());
+    }
+
+    static Need flooded(Fact.Flooded f) {
+        String port = f.flood().port() + " of node " + f.node();
+        String who = f.flood().who();
+        return new Need(
+                "flood",
+                "port " + port,
+                "Port "
+                        + port
+                        + " is flooded, or was in the last minutes, from "
+                        + f.flood().from()
+                        + (who.isEmpty()
+                                ? f.client().map(c -> ", the address of client " + c).orElse("")
+                                : ", by " + who)
+                        + ". That address is throttled, and others may be delayed. Block"
+                        + " it at the firewall, and revoke the client if it is compromised",
+                "holdfast certificates");
+    }
+
+    /** Reports the clocks that deviate from the median. With only two nodes, reports the one that is ahead and names both. */
+    static List<Need> clocks(Fact.Clocks f) {
+        List<Map.Entry<String, Long>> sorted =
+                new TreeMap<>(f.ahead())
+                        .entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
+        if (sorted.isEmpty()) {
+            return List.of();
+        }
+        Map.Entry<String, Long> middle = sorted.get((sorted.size() - 1) / 2);
+        return sorted.stream()
+                .filter(e -> Math.abs(e.getValue() - middle.getValue()) >= micros(CLOCK))
+                .sorted(Map.Entry.comparingByKey(Comparator.naturalOrder()))
+                .map(e -> clock(e, middle, sorted.size()))
+                .toList();
+    }
+
+    private static Need clock(
+            Map.Entry<String, Long> off, Map.Entry<String, Long> middle, int nodes) {
+        long ahead = off.getValue() - middle.getValue();
+        return new Need(
+                "clock",
+                "node " + off.getKey(),
+                "The clock of node "
+                        + off.getKey()
+                        + " is "
+                        + span(Math.abs(ahead))
+                        + (ahead > 0 ? " ahead of" : " behind")
+                        + " the clock of node "
+                        + middle.getKey()
+                        + (nodes == 2 ? "; one of the two is wrong" : ""),
+                "timedatectl set-ntp true");
+    }
+
+    static Need clockJumped(Fact.ClockJumped f) {
+        return new Need(
+                "clock",
+                "expiry at node " + f.node(),
+                "The clock of node "
+                        + f.node()
+                        + " has jumped ahead, or its machine was off for long. No backup expires for "
+                        + span(f.pauseMicros())
+                        + ". Correct the clock, or confirm that it is right",
+                "holdfast retention confirm-clock");
+    }
+}

@@ -1,0 +1,93 @@
+package io.holdfast.node.health;
+
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.config.NodeStartHint;
+import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.state.PoolQueries;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.standard.AbsentMember;
+import io.holdfast.standard.PoolResource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The {@link HealthChecks} for absent pool members. Pure. */
+public final class PoolHealthChecks {
+    private PoolHealthChecks() {}
+
+    public static List<Fact> facts(StateQueries lookup) {
+        List<Fact> facts = new ArrayList<>();
+        for (PoolResource pool : PoolQueries.of(lookup.state())) {
+            for (AbsentMember member : PoolQueries.absent(lookup.state(), pool)) {
+                boolean inPool = pool.member(member.node()).isPresent();
+                lookup.devices().stream()
+                        .filter(device -> device.storages().contains(member.node()))
+                        .forEach(
+                                device -> facts.add(new Fact.MemberAbsent(member, device, inPool)));
+            }
+        }
+        return facts;
+    }
+
+    static Need absent(Fact.MemberAbsent f) {
+        AbsentMember member = f.member();
+        String node = member.node();
+        String remove =
+                f.device().storages().stream()
+                        .filter(other -> !other.equals(node))
+                        .collect(
+                                Collectors.joining(
+                                        ",",
+                                        "holdfast device set " + f.device().name() + " --storages ",
+                                        ""));
+        String away = "has been away or unable to write since " + member.since() + ". Its share ";
+        String rejoin =
+                "stop it, move the contents of its data/store away, and start it; it then prints the command for a new store";
+        return switch (member.state()) {
+            case WAITING ->
+                    need(
+                            node,
+                            away
+                                    + f.device()
+                                            .rebuildAfter()
+                                            .map(after ->
+                                                    "will be rebuilt on the others from "
+                                                            + member.since().plus(after))
+                                            .orElse("is not rebuilt automatically")
+                                    + ". To begin now: "
+                                    + remove
+                                    + ". To keep it, start it",
+                            NodeStartHint.command(node));
+            case BLOCKED ->
+                    need(
+                            node,
+                            away
+                                    + "is not rebuilt, because "
+                                    + member.obstacle()
+                                    + " (runbook: Lost pool member). If you can, start it",
+                            NodeStartHint.command(node));
+            case EVICTED ->
+                    f.inPool()
+                            ? need(
+                                    node,
+                                    away
+                                            + "is being rebuilt on the others. If it returns first, it stays a member",
+                                    "holdfast storage pool")
+                            : need(
+                                    node,
+                                    away
+                                            + "was rebuilt on the others. If it returns, it joins again once its store is empty. If it is gone for good, remove it",
+                                    remove);
+            case RETURNED ->
+                    need(
+                            node,
+                            "is back, but its share was rebuilt meanwhile. To remove it: %s. To let it join again, %s"
+                                    .formatted(remove, rejoin),
+                            "holdfast storage pool --wait 86400");
+        };
+    }
+
+    private static Need need(String node, String what, String next) {
+        return new Need("pool-member", "node " + node, "Pool member " + node + " " + what, next);
+    }
+}

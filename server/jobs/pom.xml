@@ -1,0 +1,42 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.holdfast</groupId>
+    <artifactId>holdfast</artifactId>
+    <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>jobs</artifactId>
+  <description>A node's access to the cluster state, and the planning, scheduling and running of jobs</description>
+
+  <dependencies>
+    <dependency><groupId>io.holdfast</groupId><artifactId>agent-formats</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>catalog-replica</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-client</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>storage-service</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><type>test-jar</type><scope>test</scope></dependency>
+  </dependencies>
+</project>
