@@ -8,7 +8,7 @@
 !{var help = id + "-help";}
 @if(!field.was().isEmpty())<input type="hidden" name="${CommandForm.WAS + input.key()}" value="${field.was()}">@endif
 <div class="field">
-  @if(input.isTicked())
+  @if(input.isCheckbox())
     <label><input type="checkbox" name="${input.key()}" value="true" checked="${field.value().equals("true")}" aria-describedby="${help}"> ${input.label()}</label>
   @else
     <div class="row apart"><label class="label" for="${id}">${input.label()}</label>@if(input.required())<span class="note" aria-hidden="true">required</span>@endif</div>

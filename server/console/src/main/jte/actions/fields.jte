@@ -7,11 +7,11 @@
 @param gg.jte.Content buttons
 @template.kit.csrf(visit)
 @if(!form.unknown().isEmpty())<div class="notice warn">@template.kit.i("warn")<div><b>Names and current values cannot be shown.</b> ${form.unknown()}</div></div>@endif
-@if(form.offer().edits())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
-@for(var field : form.shown(false))@if(field.input().key().equals(FormField.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+@if(form.offer().editsResource())<input type="hidden" name="0" value="${form.fields().getFirst().value()}">@endif
+@for(var field : form.shown(false))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
 @if(!form.shown(true).isEmpty())
   <details class="fold" open="${unfolded}"><summary>More options</summary><div class="stack space">
-    @for(var field : form.shown(true))@if(field.input().key().equals(FormField.ROLES))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
+    @for(var field : form.shown(true))@if(field.input().key().equals(FormField.ROLES_KEY))@template.actions.roles(field)@else@template.actions.field(visit, field)@endif@endfor
   </div></details>
 @endif
 ${buttons}

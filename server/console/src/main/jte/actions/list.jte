@@ -3,7 +3,7 @@
 @import io.holdfast.web.page.PageFormat
 @param ConsoleRequest visit
 @param java.util.List<CommandRun> model
-!{var offers = CommandFormSpec.all().stream().filter(o -> CommandRunner.may(visit, o.words())).toList();}
+!{var offers = CommandFormSpec.all().stream().filter(o -> CommandRunner.may(visit, o.commandName())).toList();}
 @template.kit.page(visit = visit, title = "All commands", content = @`
 <div class="head"><div><h1>You can run ${PageFormat.count(offers.size(), "command")} here</h1><p>Each form runs the exact command that it shows, with your key and your permissions.</p></div></div>
 @if(!model.isEmpty())
@@ -15,7 +15,7 @@
 <div class="commands">
   @for(var section : offers.stream().map(CommandFormSpec::section).distinct().toList())
     <section class="block"><header><h2>${section}</h2></header><ul>
-      @for(var offer : offers.stream().filter(o -> o.section().equals(section)).toList())<li><a href="${CommandRunner.path(offer)}">${offer.title()} <code class="soft">${offer.words()}</code></a></li>@endfor
+      @for(var offer : offers.stream().filter(o -> o.section().equals(section)).toList())<li><a href="${CommandRunner.path(offer)}">${offer.title()} <code class="soft">${offer.commandName()}</code></a></li>@endfor
     </ul></section>
   @endfor
 </div>

@@ -25,7 +25,7 @@
             <small>${level == GreenAt.LOCAL ? "fastest; lost if that site is lost" : level == GreenAt.DR_LOG ? "its data may still be replicating" : "it can be restored at either"}</small></label>
         @endfor</fieldset>
       <div class="row">@if(CommandRunner.may(visit, "policy set"))<button id="save" class="btn primary ${draft.expiring() > 0 ? "danger" : ""}">${draft.button()}</button>@endif<noscript><button class="btn" name="try" value="1">Try it</button></noscript></div>
-      <div id="save-line">@template.kit.cli(draft.command().line())</div>
+      <div id="save-line">@template.kit.cli(draft.command().shellCommand())</div>
     </form>
     <div aria-live="polite" hx-get="${address}" hx-trigger="input from:#draft delay:300ms" hx-include="#draft" hx-params="not csrf" hx-select="#simulated" hx-select-oob="#save,#save-line,#wrong"><div id="simulated">
       @if(draft.map() == null)

@@ -565,7 +565,7 @@ public final class FleetBench implements Callable<Integer> {
                             .redirectError(Redirect.INHERIT)
                             .start()
                             .waitFor();
-            if (exit != ExitCode.DONE && exit != ExitCode.NEEDS) {
+            if (exit != ExitCode.DONE && exit != ExitCode.NEEDS_ATTENTION) {
                 throw new BenchFailed(String.join(" ", command) + " has ended with " + exit);
             }
             whole.add((System.nanoTime() - from) / 1e6);
@@ -588,7 +588,7 @@ public final class FleetBench implements Callable<Integer> {
     private static double run(CliDriver holdfast, String... words) throws BenchFailed {
         long from = System.nanoTime();
         CliDriver.Result said = holdfast.say(words);
-        if (said.exit() != ExitCode.DONE && said.exit() != ExitCode.NEEDS) {
+        if (said.exit() != ExitCode.DONE && said.exit() != ExitCode.NEEDS_ATTENTION) {
             throw new BenchFailed("holdfast " + String.join(" ", words) + ": " + said.err());
         }
         return (System.nanoTime() - from) / 1e9;

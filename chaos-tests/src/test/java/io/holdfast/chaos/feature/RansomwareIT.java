@@ -247,7 +247,7 @@ class RansomwareIT extends ConsoleFixture {
                                 own(command + " --json").split(" "));
         assertThat(exit)
                 .as("%s%s", out, err)
-                .isIn(ExitCode.DONE, ExitCode.NEEDS, ExitCode.INCOMPLETE);
+                .isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE);
         return new ObjectMapper().readTree(out.toString());
     }
 

@@ -437,7 +437,7 @@ class RehearsalIT {
     private void refusedAsOperator(Path rehearsal) throws Exception {
         for (String[] nodes : new String[][] {{"l1"}, {"d1"}, {"l1", "d1"}}) {
             CliDriver asking = holdfast.asking(nodes);
-            assertThat(asking.say("status").exit()).isIn(ExitCode.DONE, ExitCode.NEEDS);
+            assertThat(asking.say("status").exit()).isIn(ExitCode.DONE, ExitCode.NEEDS_ATTENTION);
             Path context = asking.context();
             String right = Files.readString(context);
             String other =

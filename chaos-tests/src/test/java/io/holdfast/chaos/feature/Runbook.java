@@ -126,7 +126,8 @@ final class Runbook {
         String told = "%s: %s -> %d%n%s".formatted(step.place(), command, said.exit(), printed);
         boolean done =
                 said.exit() == ExitCode.DONE
-                        || (said.exit() == ExitCode.NEEDS && command.startsWith("holdfast status"));
+                        || (said.exit() == ExitCode.NEEDS_ATTENTION
+                                && command.startsWith("holdfast status"));
         if (!done || !step.prints().stream().allMatch(line -> isIn(line, printed))) {
             throw new AssertionError(told + "The page promises success, and " + step.prints());
         }

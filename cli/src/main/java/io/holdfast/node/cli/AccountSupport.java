@@ -49,61 +49,61 @@ import org.jspecify.annotations.Nullable;
 /** Shared code of the commands for users and tokens. Keys are generated and encrypted here; nodes receive nothing that they can decrypt. */
 final class AccountSupport {
     /** Help text for the options that take roles. */
-    static final String ROLES =
+    static final String ROLES_HELP =
             "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator; for some clients: ROLE:group=NAME, ROLE:domain=NAME; several with commas. Or data-owner, for the portal.";
 
     /** How far a replacement certificate is backdated, to allow for clock skew. */
-    private static final Duration EARLY = Duration.ofMinutes(1);
+    private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
 
     private final ClusterClient cluster;
 
     /** Fetched lazily, since there may be ten thousand accounts. */
-    private final Supplier<List<AccountView>> all;
+    private final Supplier<List<AccountView>> allAccounts;
 
-    private @Nullable String nodesKey;
+    private @Nullable String nodesPublicKey;
     private final Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
 
     /** An account with a new key that is not encrypted yet. */
-    record Fresh(UserAccount account, AccountSecrets wallet) {}
+    record Fresh(UserAccount account, AccountSecrets secrets) {}
 
     AccountSupport(ClusterClient cluster) {
         this.cluster = cluster;
-        this.all = Suppliers.memoize(() -> read(null));
+        this.allAccounts = Suppliers.memoize(() -> fetchAccounts(null));
     }
 
-    private List<AccountView> read(@Nullable String name) {
+    private List<AccountView> fetchAccounts(@Nullable String name) {
         PeopleApi.Accounts known = cluster.read(api -> api.accounts(name));
-        nodesKey = known.nodesKey();
+        nodesPublicKey = known.nodesKey();
         return known.all();
     }
 
     /** Returns the account with this name, if any. Filters again because an older node returns all accounts. */
-    List<AccountView> called(String name) {
-        return read(name).stream().filter(a -> a.name().equals(name)).toList();
+    List<AccountView> findByName(String name) {
+        return fetchAccounts(name).stream().filter(a -> a.name().equals(name)).toList();
     }
 
     Instant now() {
         return now;
     }
 
-    PublicKey nodesKey() {
-        if (nodesKey == null) {
-            var _ = all.get();
+    PublicKey nodesPublicKey() {
+        if (nodesPublicKey == null) {
+            var _ = allAccounts.get();
         }
-        return EcKeys.publicKey(Objects.requireNonNull(nodesKey));
+        return EcKeys.publicKey(Objects.requireNonNull(nodesPublicKey));
     }
 
     List<AccountView> users() {
-        return all.get().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
+        return allAccounts.get().stream().filter(a -> a.way() != AccountView.Way.TOKEN).toList();
     }
 
     List<AccountView> tokens() {
-        return all.get().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
+        return allAccounts.get().stream().filter(a -> a.way() == AccountView.Way.TOKEN).toList();
     }
 
     /** @param kind {@code user} or {@code token} */
-    static AccountView named(List<AccountView> among, String kind, String name) {
-        return among.stream()
+    static AccountView requireNamed(List<AccountView> accounts, String kind, String name) {
+        return accounts.stream()
                 .filter(a -> a.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -114,14 +114,15 @@ final class AccountSupport {
     }
 
     /** Refuses a name that is taken, or that people would have trouble typing. */
-    void requireFree(String name) {
+    void requireAvailableName(String name) {
         if (!name.matches("[a-z0-9][a-z0-9._@-]{0,99}")) {
             throw new CliException(
                     ExitCode.USAGE,
                     "'" + name + "' is not a valid name.",
                     "Use up to 100 lower-case letters, digits and . _ @ -");
         }
-        if (!called(name).isEmpty() || OperatorCommand.recorded(cluster, name).isPresent()) {
+        if (!findByName(name).isEmpty()
+                || OperatorCommand.findOperator(cluster, name).isPresent()) {
             throw new CliException(
                     ExitCode.FAILED,
                     "An operator, user or token named " + name + " already exists.",
@@ -133,22 +134,26 @@ final class AccountSupport {
      * Returns the start of a new certificate's validity: after all revoked certificates of the name, and after the one it
      * replaces.
      */
-    private Instant begin(String name, Optional<AccountView> old) {
+    private Instant validityStart(String name, Optional<AccountView> old) {
         Instant wanted =
                 old.map(a ->
                                 Collections.max(
                                         List.of(
-                                                now.minus(EARLY),
-                                                leaf(a).getNotBefore().toInstant().plusSeconds(1))))
+                                                now.minus(CLOCK_SKEW),
+                                                leafCertificate(a)
+                                                        .getNotBefore()
+                                                        .toInstant()
+                                                        .plusSeconds(1))))
                         .orElse(now.minus(CertificateAuthority.EARLY));
-        Instant begin = RevokeSupport.known(cluster).begin(subject(name), wanted);
+        Instant begin = RevokeSupport.fetchRevocations(cluster).begin(subject(name), wanted);
         if (begin.isAfter(now)) {
-            LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
+            LockSupport.parkNanos(
+                    TimeUnit.SECONDS.toNanos(1)); // wait until the new certificate is valid
         }
         return begin;
     }
 
-    private static X509Certificate leaf(AccountView account) {
+    private static X509Certificate leafCertificate(AccountView account) {
         return Pem.certificates(account.chain()).getFirst();
     }
 
@@ -157,7 +162,8 @@ final class AccountSupport {
     }
 
     /** Generates a key pair and issues its certificate. */
-    Fresh fresh(String name, Optional<AccountView> old, CertificateAuthority issuer, Duration life)
+    Fresh createWithNewKey(
+            String name, Optional<AccountView> old, CertificateAuthority issuer, Duration validity)
             throws IOException {
         KeyPair pair = EcKeys.generate(new SecureRandom());
         List<X509Certificate> chain =
@@ -165,8 +171,8 @@ final class AccountSupport {
                         PeerIdentity.OPERATOR,
                         name,
                         pair.getPublic(),
-                        begin(name, old),
-                        now.plus(life),
+                        validityStart(name, old),
+                        now.plus(validity),
                         List.of());
         return new Fresh(
                 UserAccount.begin(
@@ -178,9 +184,9 @@ final class AccountSupport {
     }
 
     /** Returns an account's certificate after verifying it, so that a compromised node cannot get its own key certified. */
-    static X509Certificate proved(AccountView account, CertificateAuthority issuer) {
+    static X509Certificate verifiedCertificate(AccountView account, CertificateAuthority issuer) {
         try {
-            X509Certificate leaf = leaf(account);
+            X509Certificate leaf = leafCertificate(account);
             leaf.verify(issuer.chain().getFirst().getPublicKey());
             if (!PeerIdentity.from(leaf).subject().equals(subject(account.name()))) {
                 throw new CertificateException("it is somebody else's");
@@ -199,10 +205,10 @@ final class AccountSupport {
     }
 
     /** Issues a new certificate for the account's existing key, with the rights that {@code issuer} grants. */
-    UserAccount certifiedAnew(AccountView old, CertificateAuthority issuer) {
-        X509Certificate leaf = proved(old, issuer);
+    UserAccount reissueCertificate(AccountView old, CertificateAuthority issuer) {
+        X509Certificate leaf = verifiedCertificate(old, issuer);
         try {
-            RevokeSupport.known(cluster).check(leaf);
+            RevokeSupport.fetchRevocations(cluster).check(leaf);
         } catch (CertificateException e) {
             throw new CliException(
                     ExitCode.REFUSED,
@@ -215,7 +221,7 @@ final class AccountSupport {
                         PeerIdentity.OPERATOR,
                         old.name(),
                         leaf.getPublicKey(),
-                        begin(old.name(), Optional.of(old)),
+                        validityStart(old.name(), Optional.of(old)),
                         now.plus(ClusterFolderCreator.MEMBER_VALIDITY),
                         List.of()));
     }
@@ -225,14 +231,16 @@ final class AccountSupport {
     }
 
     /** Renews the certificates of all users who are not revoked, and returns their subjects. Tokens keep their expiry. */
-    List<String> renew(CertificateAuthority issuer, Duration life) throws CertificateException {
+    List<String> renew(CertificateAuthority issuer, Duration validity) throws CertificateException {
         List<String> renewed = new ArrayList<>();
         for (AccountView user : users()) {
             if (!UserAccount.REVOKED.equals(user.problem())
                     && !user.name().startsWith(UserAccount.TOKEN_PREFIX)) {
                 var _ =
                         put(
-                                withChain(user, issuer.renew(proved(user, issuer), life)),
+                                withChain(
+                                        user,
+                                        issuer.renew(verifiedCertificate(user, issuer), validity)),
                                 user.chain());
                 renewed.add(subject(user.name()));
             }
@@ -245,18 +253,20 @@ final class AccountSupport {
      *
      * @return the subjects of the tokens, which keep their certificates
      */
-    List<String> recertify(CertificateAuthority successor, Duration life)
+    List<String> recertify(CertificateAuthority successor, Duration validity)
             throws CertificateException {
-        RevocationLookup revoked = RevokeSupport.known(cluster);
+        RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
         List<String> tokens = new ArrayList<>();
-        for (AccountView account : all.get()) {
+        for (AccountView account : allAccounts.get()) {
             if (account.way() == AccountView.Way.TOKEN
                     || account.name().startsWith(UserAccount.TOKEN_PREFIX)) {
                 tokens.add(subject(account.name()));
             } else if (isValid(account, revoked)) {
                 var _ =
                         put(
-                                withChain(account, successor.renew(leaf(account), life)),
+                                withChain(
+                                        account,
+                                        successor.renew(leafCertificate(account), validity)),
                                 account.chain());
             }
         }
@@ -294,7 +304,7 @@ final class AccountSupport {
     Saved<AccountView> replace(AccountView old, UserAccount next) {
         Saved<AccountView> saved = put(next, old.chain());
         Instant before = next.chain().getFirst().getNotBefore().toInstant().minusSeconds(1);
-        if (RevokeSupport.known(cluster)
+        if (RevokeSupport.fetchRevocations(cluster)
                 .until(subject(old.name()))
                 .filter(until -> !until.isBefore(before))
                 .isEmpty()) {
@@ -343,12 +353,12 @@ final class AccountSupport {
     }
 
     /** Returns the REST endpoint of the node that users should connect to. */
-    Endpoint best() {
-        return cluster.look(cluster.context().nodes()).getFirst().node().rest();
+    Endpoint preferredEndpoint() {
+        return cluster.rankByHealth(cluster.context().nodes()).getFirst().node().rest();
     }
 
     /** Reads a secret from the first line of a file. */
-    static String secret(Path file) throws IOException {
+    static String readSecret(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.exists(file)) {
             throw new CliException(
@@ -361,7 +371,7 @@ final class AccountSupport {
         }
     }
 
-    static String table(String kind, List<AccountView> accounts) {
+    static String formatTable(String kind, List<AccountView> accounts) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         kind.toUpperCase(Locale.ROOT), "ROLE", "OPENED BY", "UNTIL", "MADE BY", "");

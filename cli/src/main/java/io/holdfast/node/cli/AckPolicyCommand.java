@@ -43,8 +43,8 @@ final class AckPolicyCommand extends ApiCommand {
     int run(ClusterClient cluster, CommandOutput output) {
         Policy chosen = policy;
         if (chosen == null) {
-            StatusView now = cluster.read(api -> api.status());
-            output.result(now, StatusCommand.acknowledgements(now));
+            StatusView status = cluster.read(api -> api.status());
+            output.result(status, StatusCommand.formatAckPolicy(status));
             return ExitCode.DONE;
         }
         Saved<StatusView> saved =
@@ -52,7 +52,7 @@ final class AckPolicyCommand extends ApiCommand {
                         api.ackPolicy(
                                 new Requests.ChooseAckPolicy(
                                         chosen.name(), cluster.context().operator(), reason)));
-        output.saved(saved, StatusCommand.acknowledgements(saved.result()));
+        output.printSaved(saved, StatusCommand.formatAckPolicy(saved.result()));
         return ExitCode.DONE;
     }
 }

@@ -38,7 +38,7 @@ final class AgentEnroller {
     private AgentEnroller() {}
 
     /** Creates a new client's keys from this operator's enrolment key for the dedup domain, or else with the passphrase. */
-    static ClientKeys firstKeys(
+    static ClientKeys createInitialKeys(
             ClusterClient cluster,
             Resource client,
             Resource domainKey,
@@ -49,11 +49,11 @@ final class AgentEnroller {
                         cluster.context().identity(), DomainKeyResource.of(domainKey).domain());
         return passphraseFile == null && share.isPresent()
                 ? share.get().newClient(client.id(), new SecureRandom())
-                : byPassphrase(cluster, client, passphraseFile, true);
+                : keysFromPassphrase(cluster, client, passphraseFile, true);
     }
 
     /** Returns the key needed to add clients to a dedup domain: the operator's own copy, or one derived with the passphrase. */
-    static DomainEnrolmentKey share(
+    static DomainEnrolmentKey enrolmentKey(
             ClusterClient cluster, Resource domainKey, @Nullable Path passphraseFile)
             throws IOException {
         DomainKeyResource key = DomainKeyResource.of(domainKey);
@@ -79,7 +79,7 @@ final class AgentEnroller {
     }
 
     /** Returns the endpoints that a roaming agent connects to first. It learns of other nodes from them. */
-    static List<Endpoint> dialIns(ClusterClient cluster) {
+    static List<Endpoint> dialInEndpoints(ClusterClient cluster) {
         return cluster.context().nodes().stream()
                 .filter(node -> node.site() != Site.WITNESS)
                 .map(node -> NodeAddress.dialIn(node.rest()))
@@ -88,7 +88,7 @@ final class AgentEnroller {
 
     record Enrolled(Saved<ResourceView> stored, List<Path> folders) {}
 
-    static String start(List<Path> folders) {
+    static String startInstructions(List<Path> folders) {
         StringBuilder text = new StringBuilder("Start its agent");
         text.append(folders.size() == 1 ? ":\n" : "s, each on its own machine:\n");
         for (Path folder : folders) {
@@ -99,12 +99,12 @@ final class AgentEnroller {
     }
 
     /** @param rotate whether the client gets a new secret */
-    static ClientKeys byPassphrase(
+    static ClientKeys keysFromPassphrase(
             ClusterClient cluster, Resource client, @Nullable Path passphraseFile, boolean rotate)
             throws IOException {
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            return unlock(
+            return unlockKeys(
                     cluster,
                     client,
                     passphrase,
@@ -116,15 +116,16 @@ final class AgentEnroller {
     }
 
     /** @param consequence ends the error message for a wrong passphrase, such as "nothing was imported" */
-    static ClientKeys unlock(
+    static ClientKeys unlockKeys(
             ClusterClient cluster,
             Resource client,
             char[] passphrase,
             boolean rotate,
-            String otherwise)
+            String consequence)
             throws IOException {
         Resource domainKey =
-                new DedupDomainAssigner(cluster, null).key(ClientResource.of(client).domainKey());
+                new DedupDomainAssigner(cluster, null)
+                        .requireKey(ClientResource.of(client).domainKey());
         DomainKeyResource key = DomainKeyResource.of(domainKey);
         try {
             DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
@@ -144,7 +145,7 @@ final class AgentEnroller {
                     "The passphrase does not open domain key "
                             + domainKey.name()
                             + "; "
-                            + otherwise
+                            + consequence
                             + ".",
                     "Use a current passphrase of the cluster.");
         }
@@ -158,25 +159,26 @@ final class AgentEnroller {
      *     would be kept, and backups made with the other could not be recovered.
      */
     static Enrolled enrol(
-            ClusterClient cluster, @Nullable Path clusterDir, ResourceView read, ClientKeys keys)
+            ClusterClient cluster, @Nullable Path clusterDir, ResourceView current, ClientKeys keys)
             throws IOException {
-        Resource client = read.toResource();
+        Resource client = current.toResource();
         Instant now = InstantSource.system().instant().truncatedTo(ChronoUnit.SECONDS);
         Instant since =
-                RevokeSupport.known(cluster).begin(PeerIdentity.AGENT + "/" + client.id(), now);
+                RevokeSupport.fetchRevocations(cluster)
+                        .begin(PeerIdentity.AGENT + "/" + client.id(), now);
         AgentFolderCreator.Agents agents =
                 new AgentFolderCreator(
                                 clusterDir == null ? cluster.context().clusterDir() : clusterDir,
                                 cluster.identity().root(),
                                 new SecureRandom())
-                        .begin(client.id(), ClientResource.of(client), dialIns(cluster));
+                        .begin(client.id(), ClientResource.of(client), dialInEndpoints(cluster));
         boolean isNew = false;
         try {
             agents.seal(keys);
             isNew =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .noneMatch(r -> r.id().equals(client.id()));
-            ResourceView view = ResourceView.of(agents.recorded(client, since), read.version());
+            ResourceView view = ResourceView.of(agents.recorded(client, since), current.version());
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(view));
             agents.certify((id, site) ->
                     Pem.certificates(
@@ -191,7 +193,7 @@ final class AgentEnroller {
             if (e.kind() != ApiException.Kind.UNKNOWN) {
                 agents.undo();
                 if (isNew) {
-                    forget(cluster, client.id());
+                    deleteQuietly(cluster, client.id());
                 }
             }
             throw e;
@@ -199,7 +201,7 @@ final class AgentEnroller {
     }
 
     /** Deletes a new client, which is useless without its certificate. Best effort. */
-    private static void forget(ClusterClient cluster, UUID client) {
+    private static void deleteQuietly(ClusterClient cluster, UUID client) {
         try {
             cluster.write(api -> api.deleteResource(client));
         } catch (ApiException e) {

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {AlertCommand.Listing.class, AlertCommand.SendTest.class},
         footer = {"", "Example: holdfast alert add chat --via slack --secret-file url.txt"})
 final class AlertCommand {
-    private static List<ResourceView> all(ClusterClient cluster) {
+    private static List<ResourceView> fetchAlerts(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.ALERT.word()));
     }
 
@@ -48,7 +48,7 @@ final class AlertCommand {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> all = all(cluster);
+            List<ResourceView> all = fetchAlerts(cluster);
             CliFormat.Table table =
                     new CliFormat.Table(
                             "ALERT", "VIA", "TO", "SEVERITY", "OWNER", "GROUP", "SECRET");
@@ -92,7 +92,7 @@ final class AlertCommand {
             List<String> names =
                     name != null
                             ? List.of(name)
-                            : all(cluster).stream().map(ResourceView::name).toList();
+                            : fetchAlerts(cluster).stream().map(ResourceView::name).toList();
             if (names.isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
@@ -121,7 +121,7 @@ final class AlertCommand {
     }
 
     /** Returns the user's next steps after an alert was saved. */
-    static List<String> toDo(ResourceView alert) {
+    static List<String> nextSteps(ResourceView alert) {
         return List.of(
                 AlertSecretCipher.isMissing(alert.toResource())
                         ? "Alert "
@@ -145,7 +145,7 @@ final class AlertCommand {
         }
 
         /** Adds the encrypted secret to a change, if one is given or required. */
-        ApplyPlan.Change into(ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
+        ApplyPlan.Change addTo(ApplyPlan.Change change, ClusterClient cluster, CommandOutput output)
                 throws IOException {
             Resource resource = change.resource().toResource();
             AlertResource alert = AlertResource.of(resource);
@@ -170,8 +170,8 @@ final class AlertCommand {
             Resource sealed =
                     AlertSecretCipher.seal(
                             resource,
-                            read(alert),
-                            keys(cluster, output, alert.name()),
+                            readSecret(alert),
+                            nodePublicKeys(cluster, output, alert.name()),
                             new SecureRandom());
             List<ApplyPlan.Difference> fields = new ArrayList<>(change.fields());
             fields.add(
@@ -186,7 +186,7 @@ final class AlertCommand {
                     fields);
         }
 
-        private String read(AlertResource alert) throws IOException {
+        private String readSecret(AlertResource alert) throws IOException {
             String what =
                     alert.mail()
                             .map(m ->
@@ -222,7 +222,7 @@ final class AlertCommand {
         }
 
         /** Returns the public keys of the reachable nodes by node id, after verifying their certificates. */
-        private static Map<String, PublicKey> keys(
+        private static Map<String, PublicKey> nodePublicKeys(
                 ClusterClient cluster, CommandOutput output, String alert) throws IOException {
             Map<String, PublicKey> keys = new TreeMap<>();
             for (CertificateView view : cluster.read(api -> api.certificates())) {

@@ -13,8 +13,8 @@ abstract class ApiCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() throws Exception {
-        if (readsBackupsItself()) {
-            return runItself(output());
+        if (readsBackupsLocally()) {
+            return runLocally(output());
         }
         try (ClusterClient cluster = connect()) {
             return run(cluster, output().withOneSite(cluster::hasOneSite));
@@ -22,11 +22,11 @@ abstract class ApiCommand implements Callable<Integer> {
     }
 
     /** Whether the options select {@link #runLocally}, which may need no cluster. */
-    boolean readsBackupsItself() {
+    boolean readsBackupsLocally() {
         return false;
     }
 
-    int runItself(CommandOutput output) throws Exception {
+    int runLocally(CommandOutput output) throws Exception {
         throw new UnsupportedOperationException();
     }
 

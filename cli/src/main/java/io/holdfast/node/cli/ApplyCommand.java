@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
             "         holdfast apply -f cluster.yaml"
         })
 final class ApplyCommand extends ApiCommand {
-    private static final int SHOWN = 200;
+    private static final int MAX_LINES_SHOWN = 200;
 
     @Option(
             names = {"-f", "--file"},
@@ -102,20 +102,25 @@ final class ApplyCommand extends ApiCommand {
                         JobCommandSupport::newId);
         if (plan.isEmpty()) {
             output.result(
-                    new Shown(List.of(), plan.others(), none()),
-                    "Nothing to change: the configuration matches " + name + ".\n" + others(plan));
+                    new Shown(List.of(), plan.others(), emptyForecast()),
+                    "Nothing to change: the configuration matches "
+                            + name
+                            + ".\n"
+                            + describeUnlisted(plan));
             return ExitCode.DONE;
         }
-        ChangeImpactPrinter costs = ChangeImpactPrinter.of(cluster, plan.request());
-        String shown = lines(plan) + others(plan);
+        ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.request());
+        String shown = formatChanges(plan) + describeUnlisted(plan);
         if (dryRun) {
-            boolean refused = !costs.forecast().refused().isEmpty();
+            boolean refused = !impact.forecast().refused().isEmpty();
             output.result(
-                    new Shown(plan.changes(), plan.others(), costs.forecast()),
+                    new Shown(plan.changes(), plan.others(), impact.forecast()),
                     shown
-                            + costs.text()
-                            + (refused ? "The cluster would refuse:\n" + costs.refusals() : "")
-                            + sums(plan, "Would be: ")
+                            + impact.formatWarnings()
+                            + (refused
+                                    ? "The cluster would refuse:\n" + impact.formatRefusals()
+                                    : "")
+                            + formatTotals(plan, "Would be: ")
                             + " Nothing was changed.");
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
@@ -124,7 +129,7 @@ final class ApplyCommand extends ApiCommand {
         if (moves) {
             unprotected.requireDrOrAccepted(cluster);
         }
-        costs.accept(cluster, confirmation, output);
+        impact.requireAccepted(cluster, confirmation, output);
         List<Path> folders = new ArrayList<>();
         DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
         List<Change> changes = new ArrayList<>();
@@ -132,16 +137,16 @@ final class ApplyCommand extends ApiCommand {
             changes.add(domains.withMove(change, unprotected));
         }
         plan = new ApplyPlan(changes, plan.others());
-        Saved<?> saved = write(cluster, plan, output, folders);
-        output.saved(
-                saved.with(new Shown(plan.changes(), plan.others(), costs.forecast())),
-                sums(plan, "Done: ") + "\n" + toDo(plan, folders));
+        Saved<?> saved = applyPlan(cluster, plan, output, folders);
+        output.printSaved(
+                saved.with(new Shown(plan.changes(), plan.others(), impact.forecast())),
+                formatTotals(plan, "Done: ") + "\n" + nextSteps(plan, folders));
         return moves && KeyReleaseCommand.warnOfPending(cluster)
                 ? ExitCode.INCOMPLETE
                 : ExitCode.DONE;
     }
 
-    private static ForecastView none() {
+    private static ForecastView emptyForecast() {
         return ForecastView.NOTHING;
     }
 
@@ -151,7 +156,7 @@ final class ApplyCommand extends ApiCommand {
      *
      * @param folders receives the folders of new agents
      */
-    private Saved<?> write(
+    private Saved<?> applyPlan(
             ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
             throws IOException {
         List<Change> clients =
@@ -163,7 +168,7 @@ final class ApplyCommand extends ApiCommand {
                         .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
                         .map(Change::resource)
                         .toList();
-        List<java.util.UUID> first = gone(plan, true);
+        List<java.util.UUID> first = removedIds(plan, true);
         List<Saved<?>> saved = new ArrayList<>();
         if (!put.isEmpty() || !first.isEmpty()) {
             saved.add(cluster.write(api -> api.change(new Requests.Changes(put, first))));
@@ -188,14 +193,14 @@ final class ApplyCommand extends ApiCommand {
                 folders.addAll(enrolled.folders());
             }
         }
-        List<java.util.UUID> gone = gone(plan, false);
-        if (!gone.isEmpty()) {
-            saved.add(cluster.write(api -> api.change(new Requests.Changes(List.of(), gone))));
+        List<java.util.UUID> removed = removedIds(plan, false);
+        if (!removed.isEmpty()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(List.of(), removed))));
         }
         return saved.getLast();
     }
 
-    private static List<java.util.UUID> gone(ApplyPlan plan, boolean clients) {
+    private static List<java.util.UUID> removedIds(ApplyPlan plan, boolean clients) {
         return plan.of(Verb.REMOVE).stream()
                 .filter(c -> clients == (c.kind() == EditableResourceType.CLIENT))
                 .map(c -> c.resource().id())
@@ -219,23 +224,23 @@ final class ApplyCommand extends ApiCommand {
                                         "There is no domain key " + wanted + ".",
                                         "Use an existing key as the client's domainKey."));
         ResourceView added = ResourceView.of(client, 0);
-        ClientKeys first = AgentEnroller.firstKeys(cluster, client, key, passphraseFile);
+        ClientKeys first = AgentEnroller.createInitialKeys(cluster, client, key, passphraseFile);
         if (!invite) {
             return AgentEnroller.enrol(cluster, clusterDir, added, first);
         }
         Saved<InvitationIssuer.Agents> invited =
                 new InvitationIssuer(cluster, new InviteExpiryOption())
-                        .agents(added, first, List.of(Site.LOCAL, Site.DR));
+                        .inviteAgents(added, first, List.of(Site.LOCAL, Site.DR));
         // Print now: a token cannot be shown again, and the next client may fail.
         progress.note(invited.result().text());
         return new AgentEnroller.Enrolled(invited.with(invited.result().client()), List.of());
     }
 
     /** Formats a change, as in {@code ~ client db1: group sales -> gold}. */
-    static String line(Change change) {
+    static String formatChange(Change change) {
         String fields =
                 change.fields().stream()
-                        .map(f -> field(change.verb(), f))
+                        .map(f -> formatField(change.verb(), f))
                         .collect(Collectors.joining(", "));
         return change.verb().sign()
                 + " "
@@ -244,9 +249,9 @@ final class ApplyCommand extends ApiCommand {
     }
 
     /** Returns the manual steps and consequences that follow from a change, one per line. */
-    static List<String> toDo(Change change) {
+    static List<String> nextSteps(Change change) {
         if (change.kind() == EditableResourceType.ALERT && change.verb() != Verb.REMOVE) {
-            return AlertCommand.toDo(change.resource());
+            return AlertCommand.nextSteps(change.resource());
         }
         if (change.kind() == EditableResourceType.CATALOG
                 && change.verb() == Verb.CHANGE
@@ -291,48 +296,53 @@ final class ApplyCommand extends ApiCommand {
         return lines;
     }
 
-    private static String toDo(ApplyPlan plan, List<Path> folders) {
+    private static String nextSteps(ApplyPlan plan, List<Path> folders) {
         List<String> lines =
-                new ArrayList<>(plan.changes().stream().flatMap(c -> toDo(c).stream()).toList());
+                new ArrayList<>(
+                        plan.changes().stream().flatMap(c -> nextSteps(c).stream()).toList());
         if (!folders.isEmpty()) {
-            AgentEnroller.start(folders).lines().forEach(lines::add);
+            AgentEnroller.startInstructions(folders).lines().forEach(lines::add);
         }
-        return lines.stream().limit(SHOWN).collect(Collectors.joining("\n"))
-                + (lines.size() > SHOWN
-                        ? "\nAnd " + CliFormat.count(lines.size() - SHOWN) + " more of these."
+        return lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"))
+                + (lines.size() > MAX_LINES_SHOWN
+                        ? "\nAnd "
+                                + CliFormat.count(lines.size() - MAX_LINES_SHOWN)
+                                + " more of these."
                         : "");
     }
 
-    private static String field(Verb verb, ApplyPlan.Difference field) {
-        String after = shown(field.after());
-        if (verb == Verb.CHANGE && field.key().equals(DedupDomainAssigner.FIELD)) {
+    private static String formatField(Verb verb, ApplyPlan.Difference field) {
+        String after = formatValue(field.after());
+        if (verb == Verb.CHANGE && field.key().equals(DedupDomainAssigner.DOMAIN_KEY_FIELD)) {
             return field.key() + " " + keyName(field.before()) + " -> " + keyName(field.after());
         }
         return verb == Verb.ADD
                 ? field.key() + " " + after
-                : field.key() + " " + shown(field.before()) + " -> " + after;
+                : field.key() + " " + formatValue(field.before()) + " -> " + after;
     }
 
     private static String keyName(String value) {
         return value.isEmpty() ? ClusterFolderCreator.DOMAIN_KEY : value;
     }
 
-    private static String shown(String value) {
+    private static String formatValue(String value) {
         return value.isEmpty() ? "none" : value.replace("\n", " ");
     }
 
-    private static String lines(ApplyPlan plan) {
+    private static String formatChanges(ApplyPlan plan) {
         StringBuilder text = new StringBuilder();
-        plan.changes().stream().limit(SHOWN).forEach(c -> text.append(line(c)).append('\n'));
-        if (plan.changes().size() > SHOWN) {
+        plan.changes().stream()
+                .limit(MAX_LINES_SHOWN)
+                .forEach(c -> text.append(formatChange(c)).append('\n'));
+        if (plan.changes().size() > MAX_LINES_SHOWN) {
             text.append("And ")
-                    .append(CliFormat.count(plan.changes().size() - SHOWN))
+                    .append(CliFormat.count(plan.changes().size() - MAX_LINES_SHOWN))
                     .append(" more; all: --dry-run --json\n");
         }
         return text.toString();
     }
 
-    private String others(ApplyPlan plan) {
+    private String describeUnlisted(ApplyPlan plan) {
         if (plan.others().isEmpty()) {
             return "";
         }
@@ -344,8 +354,8 @@ final class ApplyCommand extends ApiCommand {
                 + (prune ? ".\n" : ". To remove them: --prune.\n");
     }
 
-    private static String sums(ApplyPlan plan, String before) {
-        return before
+    private static String formatTotals(ApplyPlan plan, String prefix) {
+        return prefix
                 + CliFormat.count(plan.of(Verb.ADD).size())
                 + " added, "
                 + CliFormat.count(plan.of(Verb.CHANGE).size())

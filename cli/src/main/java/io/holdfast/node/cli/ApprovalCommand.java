@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast approval list"})
 final class ApprovalCommand {
-    private static String text(Request request) {
+    private static String describe(Request request) {
         StringBuilder text =
                 new StringBuilder(
                         "Request "
@@ -58,8 +58,8 @@ final class ApprovalCommand {
                 + ".\n";
     }
 
-    private static String withNext(Request request) {
-        return text(request)
+    private static String describeWithNextStep(Request request) {
+        return describe(request)
                 + (request.state() == ApprovalApi.State.WAITING
                         ? (request.hindrance() == null
                                         ? "You can sign"
@@ -70,13 +70,13 @@ final class ApprovalCommand {
                         : "");
     }
 
-    private static int written(
+    private static int submitAndPrint(
             ClusterClient cluster, CommandOutput output, Function<NodeApi, Saved<Request>> call) {
         Saved<Request> saved = cluster.write(call);
         if (saved.result().state() == ApprovalApi.State.WAITING) {
-            InServerCommandRunner.leavesWaiting();
+            InServerCommandRunner.markAwaitingApproval();
         }
-        output.saved(saved, withNext(saved.result()));
+        output.printSaved(saved, describeWithNextStep(saved.result()));
         return ExitCode.DONE;
     }
 
@@ -86,13 +86,13 @@ final class ApprovalCommand {
                 index = "0",
                 paramLabel = "REQUEST",
                 description = "See: holdfast approval list.")
-        private @Nullable ShortId named;
+        private @Nullable ShortId requestId;
 
-        Request request(ClusterClient cluster) {
+        Request findRequest(ClusterClient cluster) {
             List<Request> all = cluster.read(NodeApi::approvals).requests();
             UUID id =
-                    Objects.requireNonNull(named)
-                            .among(
+                    Objects.requireNonNull(requestId)
+                            .resolve(
                                     "request",
                                     "holdfast approval list",
                                     () -> all.stream().map(Request::id));
@@ -154,8 +154,8 @@ final class ApprovalCommand {
     static final class Show extends OfOne {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            Request request = request(cluster);
-            output.result(request, withNext(request));
+            Request request = findRequest(cluster);
+            output.result(request, describeWithNextStep(request));
             return ExitCode.DONE;
         }
     }
@@ -170,9 +170,9 @@ final class ApprovalCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            Request request = request(cluster);
-            confirmation.require(cluster.context().name(), text(request).strip(), output);
-            return written(
+            Request request = findRequest(cluster);
+            confirmation.require(cluster.context().name(), describe(request).strip(), output);
+            return submitAndPrint(
                     cluster,
                     output,
                     api ->
@@ -195,8 +195,9 @@ final class ApprovalCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            UUID id = request(cluster).id();
-            return written(cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
+            UUID id = findRequest(cluster).id();
+            return submitAndPrint(
+                    cluster, output, api -> api.reject(new ApprovalApi.Verdict(id, reason)));
         }
     }
 
@@ -209,7 +210,7 @@ final class ApprovalCommand {
     static final class On extends RequestCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            return written(
+            return submitAndPrint(
                     cluster,
                     output,
                     api -> api.switchFourEyes(new ApprovalApi.Switch(true, reason)));
@@ -224,7 +225,7 @@ final class ApprovalCommand {
     static final class Off extends RequestCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            return written(
+            return submitAndPrint(
                     cluster,
                     output,
                     api -> api.switchFourEyes(new ApprovalApi.Switch(false, reason)));
@@ -239,7 +240,8 @@ final class ApprovalCommand {
     static final class Join extends RequestCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            return written(cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
+            return submitAndPrint(
+                    cluster, output, api -> api.joinFourEyes(new ApprovalApi.Join(reason)));
         }
     }
 }

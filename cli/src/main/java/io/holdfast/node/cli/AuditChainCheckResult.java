@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 record AuditChainCheckResult(long first, long last, String hash, Optional<String> flaw) {
     /** Reads up to the end or the first flaw, one bounded line at a time. */
     static AuditChainCheckResult read(Reader in, LongConsumer progress) throws IOException {
-        String line = line(in);
+        String line = readLine(in);
         Optional<AuditEntry> start =
                 Optional.ofNullable(line).flatMap(AuditEntry::read).filter(e -> e.number() > 0);
         if (start.isEmpty()) {
@@ -32,7 +32,7 @@ record AuditChainCheckResult(long first, long last, String hash, Optional<String
         long first = start.get().number();
         long last = first - 1;
         String hash = start.get().previous();
-        for (; line != null; line = line(in)) {
+        for (; line != null; line = readLine(in)) {
             Optional<String> flaw = AuditEntry.flaw(line, last + 1, hash);
             if (flaw.isPresent()) {
                 return new AuditChainCheckResult(first, last, hash, flaw);
@@ -45,7 +45,7 @@ record AuditChainCheckResult(long first, long last, String hash, Optional<String
         return new AuditChainCheckResult(first, last, hash, Optional.empty());
     }
 
-    private static @Nullable String line(Reader in) throws IOException {
+    private static @Nullable String readLine(Reader in) throws IOException {
         StringBuilder line = new StringBuilder();
         int c;
         while ((c = in.read()) >= 0 && c != '\n' && line.length() <= NotedDeed.MOST_CHARS) {

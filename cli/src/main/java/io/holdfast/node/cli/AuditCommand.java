@@ -46,10 +46,10 @@ final class AuditCommand {
             description = "List the newest entries, including those still queued on the node.",
             footer = {"", "Example: holdfast audit list --who ada --result refused --since 7d"})
     static final class Listing extends ApiCommand {
-        private static final int MOST = 20_000;
+        private static final int MAX_LIMIT = 20_000;
 
         @Option(names = "--who", paramLabel = "NAME", description = "Only this user's entries.")
-        private @Nullable String who;
+        private @Nullable String user;
 
         @Option(
                 names = "--text",
@@ -74,7 +74,7 @@ final class AuditCommand {
                 names = "--before",
                 paramLabel = "NUMBER",
                 description = "Only entries before this one.")
-        private @Nullable Long before;
+        private @Nullable Long beforeEntry;
 
         @Option(
                 names = "--limit",
@@ -84,13 +84,13 @@ final class AuditCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            if (limit < 1 || limit > MOST) {
+            if (limit < 1 || limit > MAX_LIMIT) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "--limit " + limit + " is not 1 to " + MOST + ".",
+                        "--limit " + limit + " is not 1 to " + MAX_LIMIT + ".",
                         "For all entries: holdfast audit export");
             }
-            AuditPage page = cluster.read(api -> gather(api, output));
+            AuditPage page = cluster.read(api -> fetchEntries(api, output));
             CliFormat.Table table =
                     new CliFormat.Table("NUMBER", "TIME", "WHO", "FROM", "RESULT", "WHAT");
             List<AuditView> all =
@@ -121,7 +121,7 @@ final class AuditCommand {
             return page.problems().isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private AuditPage gather(AuditApi api, CommandOutput output) {
+        private AuditPage fetchEntries(AuditApi api, CommandOutput output) {
             Long from =
                     since == null
                             ? null
@@ -129,7 +129,8 @@ final class AuditCommand {
                                     Instant.EPOCH,
                                     TimeOptions.parseStart(
                                             since, Instant.now(), ZoneId.systemDefault()));
-            AuditPage first = api.audit(new AuditFilter(who, text, result, from, before, limit));
+            AuditPage first =
+                    api.audit(new AuditFilter(user, text, result, from, beforeEntry, limit));
             List<AuditView> entries = new ArrayList<>(first.entries());
             Set<String> problems = new LinkedHashSet<>(first.problems());
             Long next = first.next();
@@ -143,7 +144,12 @@ final class AuditCommand {
                     AuditPage more =
                             api.audit(
                                     new AuditFilter(
-                                            who, text, result, from, next, limit - entries.size()));
+                                            user,
+                                            text,
+                                            result,
+                                            from,
+                                            next,
+                                            limit - entries.size()));
                     entries.addAll(more.entries());
                     problems.addAll(more.problems());
                     next = more.next();
@@ -185,29 +191,32 @@ final class AuditCommand {
                 paramLabel = "NUMBER:HASH",
                 description =
                         "A head that was printed earlier: the log must still have it. With --file, the export must end with it, and no node is asked.")
-        private @Nullable String head;
+        private @Nullable String expectedHead;
 
         /** The JSON output. */
         record Verdict(boolean whole, String head, List<AuditProof> nodes, List<String> problems) {}
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            if (head != null && !head.matches("[1-9][0-9]{0,15}:[0-9a-f]{64}")) {
+            if (expectedHead != null && !expectedHead.matches("[1-9][0-9]{0,15}:[0-9a-f]{64}")) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "'" + head + "' is not a valid head.",
+                        "'" + expectedHead + "' is not a valid head.",
                         "Expected NUMBER:HASH, as holdfast audit verify prints it.");
             }
-            return file == null ? copies(cluster, output) : export(file, cluster, output);
+            return file == null
+                    ? verifyNodeCopies(cluster, output)
+                    : verifyExport(file, cluster, output);
         }
 
-        private int copies(ClusterClient cluster, CommandOutput output) {
+        private int verifyNodeCopies(ClusterClient cluster, CommandOutput output) {
             List<AuditProof> proofs;
             try (CommandOutput.Progress progress = output.progress()) {
                 progress.show("Verifying each node's copy ...");
                 proofs = cluster.read(AuditApi::verifyAudit);
             }
-            Optional<String> rewritten = Optional.ofNullable(head).flatMap(h -> lacks(cluster, h));
+            Optional<String> rewritten =
+                    Optional.ofNullable(expectedHead).flatMap(h -> findHeadMismatch(cluster, h));
             List<String> problems =
                     Stream.concat(
                                     rewritten.stream(),
@@ -242,7 +251,7 @@ final class AuditCommand {
                     : problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private int export(Path path, ClusterClient cluster, CommandOutput output)
+        private int verifyExport(Path path, ClusterClient cluster, CommandOutput output)
                 throws IOException {
             AuditChainCheckResult found;
             try (Reader in =
@@ -257,15 +266,15 @@ final class AuditCommand {
             Optional<String> flaw =
                     found.flaw()
                             .or(() ->
-                                    head == null
-                                            ? lacks(cluster, found.head())
-                                            : head.equals(found.head())
+                                    expectedHead == null
+                                            ? findHeadMismatch(cluster, found.head())
+                                            : expectedHead.equals(found.head())
                                                     ? Optional.empty()
                                                     : Optional.of(
                                                             "it ends with "
                                                                     + found.head()
                                                                     + ", and not with "
-                                                                    + head));
+                                                                    + expectedHead));
             output.result(
                     new Verdict(flaw.isEmpty(), found.head(), List.of(), flaw.stream().toList()),
                     flaw.map(why -> "The export is NOT INTACT: " + why)
@@ -279,7 +288,7 @@ final class AuditCommand {
             return flaw.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
-        private static Optional<String> lacks(ClusterClient cluster, String head) {
+        private static Optional<String> findHeadMismatch(ClusterClient cluster, String head) {
             String[] parts = head.split(":", 2);
             long number = Long.parseLong(parts[0]);
             boolean has =
@@ -317,32 +326,36 @@ final class AuditCommand {
                 names = "--from",
                 paramLabel = "NUMBER",
                 description = "The first entry. Default: 1.")
-        private long from = 1;
+        private long firstEntry = 1;
 
         @Option(
                 names = "--to",
                 paramLabel = "NUMBER",
                 description = "The last entry. Default: the newest.")
-        private @Nullable Long to;
+        private @Nullable Long lastEntry;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            if (from < 1) {
+            if (firstEntry < 1) {
                 throw new CliException(
-                        ExitCode.USAGE, "There is no entry " + from + ".", "Entries count from 1.");
+                        ExitCode.USAGE,
+                        "There is no entry " + firstEntry + ".",
+                        "Entries count from 1.");
             }
             // Read everything from one node, since two nodes may have different chains.
             Map.Entry<AuditApi, AuditPage> node =
                     cluster.read(api -> Map.entry(api, api.audit(AuditFilter.newest(1))));
-            long last = Math.min(node.getValue().size(), to == null ? Long.MAX_VALUE : to);
+            long last =
+                    Math.min(
+                            node.getValue().size(), lastEntry == null ? Long.MAX_VALUE : lastEntry);
             PrintWriter out = spec.commandLine().getOut();
             List<String> part = List.of();
             String line = "";
             out.print(output.isJson() ? "[\n" : "");
             try (CommandOutput.Progress progress = output.progress()) {
-                for (long number = from; number <= last; number++) {
+                for (long number = firstEntry; number <= last; number++) {
                     int place = (int) ((number - 1) % AuditEntry.PART);
-                    if (place == 0 || number == from) {
+                    if (place == 0 || number == firstEntry) {
                         requireWritten(out);
                         progress.show(
                                 "Entry "
@@ -358,10 +371,10 @@ final class AuditCommand {
             out.print(output.isJson() ? "]\n" : "");
             requireWritten(out);
             output.note(
-                    from > last
+                    firstEntry > last
                             ? "No entry is in that range."
                             : "Entries "
-                                    + from
+                                    + firstEntry
                                     + " to "
                                     + last
                                     + ". Head: "

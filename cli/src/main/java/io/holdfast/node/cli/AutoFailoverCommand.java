@@ -37,12 +37,12 @@ final class AutoFailoverCommand extends ApiCommand {
             names = "--requires",
             paramLabel = "WHAT",
             description = "metadata or protected-backups. Default: unchanged.")
-    private @Nullable String requires;
+    private @Nullable String condition;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private String reason = "";
 
-    static String text(StatusView view) {
+    static String describeSetting(StatusView view) {
         return view.autoFailover() + ", requires " + view.autoFailoverRequires();
     }
 
@@ -53,10 +53,10 @@ final class AutoFailoverCommand extends ApiCommand {
                         api.autoFailover(
                                 new Requests.AutoFailover(
                                         position == Position.on,
-                                        requires,
+                                        condition,
                                         cluster.context().operator(),
                                         reason)));
-        output.saved(saved, "Automatic failover is " + text(saved.result()));
+        output.printSaved(saved, "Automatic failover is " + describeSetting(saved.result()));
         return ExitCode.DONE;
     }
 }

@@ -44,17 +44,17 @@ final class BackupCommand extends ApiCommand {
             defaultValue = "true",
             fallbackValue = "true",
             description = "Wait until it is green. Default: yes.")
-    private boolean waits;
+    private boolean shouldWait;
 
     @Option(
             names = "--wait-for",
             paramLabel = "LEVEL",
             description = "local, dr-log or dr-data; overrides the policy.")
-    private @Nullable String level;
+    private @Nullable String waitLevel;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        GreenAt wanted = level == null ? null : GreenAt.ofWord(level);
+        GreenAt wanted = waitLevel == null ? null : GreenAt.ofWord(waitLevel);
         UUID id = JobCommandSupport.newId();
         JobView job =
                 JobCommandSupport.start(
@@ -67,12 +67,14 @@ final class BackupCommand extends ApiCommand {
                                                 source,
                                                 full ? "full" : "incremental",
                                                 id)));
-        if (waits) {
+        if (shouldWait) {
             job =
                     JobCommandSupport.awaitGreen(
                             cluster, JobCommandSupport.await(cluster, job, output), wanted, output);
         }
-        output.result(job, JobCommandSupport.show(job));
-        return waits ? JobCommandSupport.exitCode(job, wanted) : JobCommandSupport.exitCode(job);
+        output.result(job, JobCommandSupport.formatDetails(job));
+        return shouldWait
+                ? JobCommandSupport.exitCode(job, wanted)
+                : JobCommandSupport.exitCode(job);
     }
 }

@@ -55,8 +55,8 @@ final class BackupImporter {
     private final ClusterClient cluster;
     private final CommandOutput output;
     private final char[] passphrase;
-    private final Map<UUID, ClientKeys> keys = new HashMap<>();
-    private final Map<UUID, Map<String, UUID>> present = new HashMap<>();
+    private final Map<UUID, ClientKeys> keysByClient = new HashMap<>();
+    private final Map<UUID, Map<String, UUID>> importedByClient = new HashMap<>();
     private final List<Imported> results = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
@@ -73,17 +73,19 @@ final class BackupImporter {
      * @param keep how long from now the backup is exempt from expiry
      * @return the backup's id in this cluster; empty if the import failed
      */
-    Optional<UUID> add(
+    Optional<UUID> importBackup(
             Resource client, ForeignBackup backup, Duration keep, @Nullable Long expiryMicros)
             throws IOException, InterruptedException {
-        Map<String, UUID> byOrigin = present.computeIfAbsent(client.id(), this::importedBefore);
+        Map<String, UUID> byOrigin =
+                importedByClient.computeIfAbsent(client.id(), this::fetchImported);
         UUID known = byOrigin.get(backup.origin());
         if (known != null) {
-            if (TarArchive.isKnownByTimeAlone(backup)) {
+            if (TarArchive.isIdentifiedByTimeOnly(backup)) {
                 warn(
                         "An archive with this --time was imported from standard input before, so this one was not read. If it is another archive, give another time.");
             }
-            return record(client, backup, State.ALREADY_THERE, known, "already there as " + known);
+            return recordResult(
+                    client, backup, State.ALREADY_THERE, known, "already there as " + known);
         }
         JobView job;
         try {
@@ -98,7 +100,7 @@ final class BackupImporter {
             if (e.kind() != ApiException.Kind.USAGE) {
                 throw e;
             }
-            return record(client, backup, State.FAILED, null, ErrorText.of(e));
+            return recordResult(client, backup, State.FAILED, null, ErrorText.of(e));
         }
         if (job.state() == JobView.State.CANCELLED) {
             throw new CliException(
@@ -107,7 +109,7 @@ final class BackupImporter {
                     "Run this command again; it skips what is imported.");
         }
         if (!job.state().succeeded()) {
-            return record(client, backup, State.FAILED, null, String.valueOf(job.message()));
+            return recordResult(client, backup, State.FAILED, null, String.valueOf(job.message()));
         }
         boolean whole = job.state() == JobView.State.COMPLETE;
         // Report the sources: relative paths are placed under the root, which the original tool's
@@ -115,7 +117,7 @@ final class BackupImporter {
         UUID id = Objects.requireNonNull(job.piece());
         byOrigin.put(backup.origin(), id);
         String sources = String.join(", ", cluster.read(api -> api.piece(id)).sources());
-        return record(
+        return recordResult(
                 client,
                 backup,
                 whole ? State.IMPORTED : State.IMPORTED_IN_PART,
@@ -124,8 +126,8 @@ final class BackupImporter {
     }
 
     /** Returns the ids of a client's backups by origin. Every catalog must answer, or a backup could be imported twice. */
-    private Map<String, UUID> importedBefore(UUID client) {
-        return PagedPieceFetcher.of(
+    private Map<String, UUID> fetchImported(UUID client) {
+        return PagedPieceFetcher.stream(
                         client.toString(),
                         filter ->
                                 cluster.read(api ->
@@ -146,7 +148,7 @@ final class BackupImporter {
     }
 
     private ClientKeys keysOf(Resource client) throws IOException {
-        ClientKeys own = keys.get(client.id());
+        ClientKeys own = keysByClient.get(client.id());
         if (own == null) {
             if (EscrowedClientSecrets.fields(client).isEmpty()) {
                 throw new CliException(
@@ -154,14 +156,16 @@ final class BackupImporter {
                         "Client " + client.name() + " has no keys yet.",
                         "Enrol it first: holdfast client enrol " + client.name());
             }
-            own = AgentEnroller.unlock(cluster, client, passphrase, false, "nothing was imported");
-            keys.put(client.id(), own);
+            own =
+                    AgentEnroller.unlockKeys(
+                            cluster, client, passphrase, false, "nothing was imported");
+            keysByClient.put(client.id(), own);
         }
         return own;
     }
 
-    private Optional<UUID> record(
-            Resource client, ForeignBackup backup, State state, @Nullable UUID id, String words) {
+    private Optional<UUID> recordResult(
+            Resource client, ForeignBackup backup, State state, @Nullable UUID id, String message) {
         Moment time = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup.time()));
         results.add(
                 new Imported(
@@ -171,7 +175,7 @@ final class BackupImporter {
                         time,
                         state,
                         id,
-                        id == null ? words : null));
+                        id == null ? message : null));
         output.note(
                 CliFormat.time(time)
                         + "  "
@@ -180,14 +184,14 @@ final class BackupImporter {
                         + backup.name()
                         + ": "
                         + (id == null ? "FAILED. " : "")
-                        + words);
+                        + message);
         return Optional.ofNullable(id);
     }
 
     /** Reports something that could not be imported. */
-    void warn(String sentence) {
-        warnings.add(sentence);
-        output.note(sentence);
+    void warn(String message) {
+        warnings.add(message);
+        output.note(message);
     }
 
     /** Prints the result, with the advice if anything was imported. @return the exit code */

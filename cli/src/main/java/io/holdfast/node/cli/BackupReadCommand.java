@@ -21,13 +21,13 @@ import picocli.CommandLine.Spec;
 /** Base class of the commands that decrypt backups on this machine. */
 abstract class BackupReadCommand implements Callable<Integer> {
     /** Help text for the parameter that selects a backup. */
-    static final String BACKUP =
+    static final String BACKUP_HELP =
             "CLIENT:/PATH for the newest backup of that, or a backup's id or id prefix, or ID:/PATH.";
 
-    static final String AT =
+    static final String AT_HELP =
             "As it was then: yesterday, 2026-12-19, '2026-12-19 14:30', 3h or 2d ago.";
 
-    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
     @Mixin private CommonOptions options = new CommonOptions();
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -36,8 +36,8 @@ abstract class BackupReadCommand implements Callable<Integer> {
         CommandOutput output =
                 new CommandOutput(
                         spec.commandLine().getOut(), spec.commandLine().getErr(), options.json());
-        check(output);
-        try (BackupReader backups = reading.open(options, output)) {
+        validateOptions(output);
+        try (BackupReader backups = readOptions.open(options, output)) {
             return run(backups, output);
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
@@ -45,17 +45,17 @@ abstract class BackupReadCommand implements Callable<Integer> {
     }
 
     /** Validates the command line before any store is read or the passphrase is requested. */
-    void check(CommandOutput output) throws IOException {}
+    void validateOptions(CommandOutput output) throws IOException {}
 
     /** Runs the command and returns its exit code. */
     abstract int run(BackupReader backups, CommandOutput output) throws Exception;
 
     /** Finds a backup, and prints which one was selected. */
-    static BackupSelection choose(
+    static BackupSelection selectBackup(
             BackupReader backups, String text, @Nullable String at, CommandOutput output)
             throws IOException {
         BackupSelection choice = backups.find(text, at, output::note);
-        choice.tell(output);
+        choice.print(output);
         return choice;
     }
 

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 /** The options that select the backup source and the keys for commands that decrypt locally. */
 final class BackupReadOptions {
     /** Help text for the option that decrypts file names locally instead of on an agent. */
-    static final String NO_AGENT =
+    static final String NO_AGENT_HELP =
             "Decrypt the names here, with the passphrase: for a client that is gone.";
 
     @Option(
@@ -38,13 +38,13 @@ final class BackupReadOptions {
     private @Nullable Path mbr;
 
     /** Whether an option is given that only applies to local decryption. */
-    boolean excludeAgent() {
+    boolean requiresLocalRead() {
         return stores.isGiven() || agentConfig != null;
     }
 
     BackupReader open(CommonOptions common, CommandOutput output)
             throws IOException, InterruptedException {
-        ClientKeys own = agentConfig == null ? null : keys(agentConfig);
+        ClientKeys clientKeys = agentConfig == null ? null : loadClientKeys(agentConfig);
         BackupReader reader =
                 new BackupReader(
                         stores.isGiven()
@@ -52,7 +52,7 @@ final class BackupReadOptions {
                                 : new ClusterBackups(
                                         ClusterClient.open(common.context(), output::note)),
                         passphraseFile,
-                        own);
+                        clientKeys);
         if (stores.isGiven()) {
             try {
                 reader.readClusterState();
@@ -64,7 +64,7 @@ final class BackupReadOptions {
         return reader;
     }
 
-    private static ClientKeys keys(Path config) throws IOException {
+    private static ClientKeys loadClientKeys(Path config) throws IOException {
         try {
             return ClientKeysFile.load(AgentConfig.load(config).identityDir());
         } catch (AgentConfig.Invalid e) {

@@ -35,19 +35,20 @@ import org.jspecify.annotations.Nullable;
 /** Opens the backups of a {@link BackupSource} with a client's own keys, or with the passphrase, which it asks for once. Not thread-safe. */
 final class BackupReader implements Closeable {
     /** Keeps a listing within the small heap of a command. */
-    private static final int MOST_LISTED = 100_000;
+    private static final int MAX_LISTED_ENTRIES = 100_000;
 
     private final BackupSource source;
     private final @Nullable Path passphraseFile;
-    private final @Nullable ClientKeys own;
-    private final Map<UUID, RecoveryKey> keys = new HashMap<>();
-    private final Map<UUID, Unlocked> unlocked = new HashMap<>();
-    private final List<PieceReader> opened = new ArrayList<>();
+    private final @Nullable ClientKeys clientKeys;
+    private final Map<UUID, RecoveryKey> recoveryKeysByDomain = new HashMap<>();
+    private final Map<UUID, Unlocked> unlockedById = new HashMap<>();
+    private final List<PieceReader> openReaders = new ArrayList<>();
     private char @Nullable [] passphrase;
 
     /** @param source closed when this reader is closed */
-    BackupReader(BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys own) {
-        this.own = own;
+    BackupReader(
+            BackupSource source, @Nullable Path passphraseFile, @Nullable ClientKeys clientKeys) {
+        this.clientKeys = clientKeys;
         this.source = source;
         this.passphraseFile = passphraseFile;
     }
@@ -57,7 +58,7 @@ final class BackupReader implements Closeable {
      * affect the selection.
      */
     void readClusterState() throws IOException {
-        source.readClusterState(own == null ? Optional.of(passphrase()) : Optional.empty());
+        source.readClusterState(clientKeys == null ? Optional.of(passphrase()) : Optional.empty());
     }
 
     private char[] passphrase() throws IOException {
@@ -72,8 +73,9 @@ final class BackupReader implements Closeable {
     }
 
     /** Returns a client's backups or, for null, all that the keys can open; newest first. */
-    List<PieceView> all(@Nullable String client) {
-        return source.of(client == null && own != null ? own.client().toString() : client);
+    List<PieceView> listBackups(@Nullable String client) {
+        return source.listBackups(
+                client == null && clientKeys != null ? clientKeys.client().toString() : client);
     }
 
     /**
@@ -86,7 +88,8 @@ final class BackupReader implements Closeable {
         if (!first.isNamedByClient(text) || !isImportWithoutPath(first)) {
             return first;
         }
-        List<PieceView> others = new ArrayList<>(source.of(first.piece().client().toString()));
+        List<PieceView> others =
+                new ArrayList<>(source.listBackups(first.piece().client().toString()));
         BackupSelection choice = first;
         while (isImportWithoutPath(choice)) {
             String series = importSeries(choice.piece());
@@ -130,10 +133,10 @@ final class BackupReader implements Closeable {
     record Unlocked(ChunkId header, PieceKey key, JobStorage storage) {}
 
     Unlocked unlock(PieceView backup) throws IOException {
-        Unlocked known = unlocked.get(backup.piece());
+        Unlocked known = unlockedById.get(backup.piece());
         if (known == null) {
             known = decryptRootKey(backup);
-            unlocked.put(backup.piece(), known);
+            unlockedById.put(backup.piece(), known);
         }
         return known;
     }
@@ -142,7 +145,9 @@ final class BackupReader implements Closeable {
         PieceHeader header = source.header(backup);
         try {
             Reference root =
-                    own == null ? header.recover(key(header).privateKey()) : header.open(own);
+                    clientKeys == null
+                            ? header.recover(recoveryKey(header).privateKey())
+                            : header.open(clientKeys);
             return new Unlocked(
                     header.id(), _ -> root, new ReadOnlyStorage(header, source.frames(backup)));
         } catch (WrongKey e) {
@@ -156,33 +161,34 @@ final class BackupReader implements Closeable {
     /** Opens a backup. The result is closed when this reader is closed. */
     PieceReader open(PieceView backup) throws IOException {
         Unlocked piece = unlock(backup);
-        opened.add(PieceReader.open(piece.storage(), piece.key(), piece.header()));
-        return opened.getLast();
+        openReaders.add(PieceReader.open(piece.storage(), piece.key(), piece.header()));
+        return openReaders.getLast();
     }
 
     /** Lists a backup's entries in the same form as an agent does. */
-    List<EntryView> list(PieceView backup, String path, boolean recursive) throws IOException {
+    List<EntryView> listEntries(PieceView backup, String path, boolean recursive)
+            throws IOException {
         Unlocked piece = unlock(backup);
         List<EntryView> entries = new ArrayList<>();
         new PieceListingJob(
                         piece.key(),
                         piece.storage(),
                         entry -> {
-                            if (entries.size() == MOST_LISTED) {
+                            if (entries.size() == MAX_LISTED_ENTRIES) {
                                 throw new CliException(
                                         ExitCode.FAILED,
                                         "That is more than "
-                                                + CliFormat.count(MOST_LISTED)
+                                                + CliFormat.count(MAX_LISTED_ENTRIES)
                                                 + " entries.",
                                         "Name a folder below it, or see: holdfast mount --help");
                             }
-                            entries.add(view(entry));
+                            entries.add(toEntryView(entry));
                         })
                 .run(piece.header(), path, recursive);
         return entries;
     }
 
-    private static EntryView view(ListEntry entry) {
+    private static EntryView toEntryView(ListEntry entry) {
         if (entry.getType().equals(PieceListingJob.CLOSED)) {
             return EntryView.closed(entry.getSize());
         }
@@ -204,8 +210,8 @@ final class BackupReader implements Closeable {
                 entry.getContentId() == 0 ? null : Long.toHexString(entry.getContentId()));
     }
 
-    private RecoveryKey key(PieceHeader header) throws IOException {
-        RecoveryKey key = keys.get(header.domain());
+    private RecoveryKey recoveryKey(PieceHeader header) throws IOException {
+        RecoveryKey key = recoveryKeysByDomain.get(header.domain());
         if (key == null) {
             try {
                 key = source.unlock(header.domain(), passphrase());
@@ -217,7 +223,7 @@ final class BackupReader implements Closeable {
                                 + "; nothing was read.",
                         "Use a current passphrase of the cluster.");
             }
-            keys.put(header.domain(), key);
+            recoveryKeysByDomain.put(header.domain(), key);
         }
         return key;
     }
@@ -227,7 +233,7 @@ final class BackupReader implements Closeable {
         if (passphrase != null) {
             Arrays.fill(passphrase, '\0');
         }
-        opened.forEach(PieceReader::close);
+        openReaders.forEach(PieceReader::close);
         source.close();
     }
 }

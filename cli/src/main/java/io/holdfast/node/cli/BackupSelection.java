@@ -41,7 +41,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
 
     private static final Pattern ID_PREFIX = Pattern.compile("(?i)[0-9a-f][0-9a-f-]{3,}");
-    private static final int MOST_COUNTED = 5_000;
+    private static final int MAX_COUNTED_MATCHES = 5_000;
 
     BackupSelection(PieceView piece, String path) {
         this(piece, path, List.of());
@@ -55,7 +55,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     static BackupSelection find(ClusterClient cluster, String text, @Nullable String at) {
         int colon = text.indexOf(':');
         String name = colon < 0 ? text : text.substring(0, colon);
-        Optional<UUID> id = uuid(text);
+        Optional<UUID> id = parseUuid(text);
         Optional<ResourceView> client =
                 id.isPresent()
                         ? Optional.empty()
@@ -72,7 +72,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     cluster::note);
         }
         if (colon >= 0 && ID_PREFIX.matcher(name).matches()) {
-            return find(cluster, name, at).at(text.substring(colon + 1));
+            return find(cluster, name, at).withPath(text.substring(colon + 1));
         }
         if (colon >= 0) {
             throw new CliException(
@@ -80,8 +80,9 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     "There is no client " + name + ".",
                     "See the clients with: holdfast client list.");
         }
-        PieceView piece = id.isPresent() ? withId(cluster, id.get()) : beginningWith(cluster, text);
-        return named(piece, text, at);
+        PieceView piece =
+                id.isPresent() ? findById(cluster, id.get()) : requireByPrefix(cluster, text);
+        return ofExplicitId(piece, text, at);
     }
 
     /** As {@link #find}, among the client's backups that are neither suspect nor bad. */
@@ -106,7 +107,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Selects the whole of a backup that {@code text} names by id. Rejects {@code --at}. */
-    static BackupSelection named(PieceView piece, String text, @Nullable String at) {
+    static BackupSelection ofExplicitId(PieceView piece, String text, @Nullable String at) {
         if (at != null) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -119,19 +120,19 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** The backup with this id, or else the backup of the job with this id. */
-    private static PieceView withId(ClusterClient cluster, UUID id) {
+    private static PieceView findById(ClusterClient cluster, UUID id) {
         try {
             return cluster.read(api -> api.piece(id));
         } catch (ApiException e) {
             if (e.kind() != ApiException.Kind.NOT_FOUND) {
                 throw e;
             }
-            return ofJob(
+            return findByJob(
                     cluster, ifFound(() -> cluster.read(api -> api.job(id))).orElseThrow(() -> e));
         }
     }
 
-    private static PieceView ofJob(ClusterClient cluster, JobView job) {
+    private static PieceView findByJob(ClusterClient cluster, JobView job) {
         return Optional.ofNullable(job.piece())
                 .flatMap(id -> ifFound(() -> cluster.read(api -> api.piece(id))))
                 .orElseThrow(() ->
@@ -145,14 +146,16 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                                 "See: holdfast backups --client " + job.clientName() + "."));
     }
 
-    private static Optional<PieceView> ofJobBeginningWith(ClusterClient cluster, String prefix) {
+    private static Optional<PieceView> findByJobPrefix(ClusterClient cluster, String prefix) {
         List<UUID> jobs =
-                ShortId.jobs(cluster).filter(id -> id.toString().startsWith(prefix)).toList();
+                ShortId.recentJobIds(cluster)
+                        .filter(id -> id.toString().startsWith(prefix))
+                        .toList();
         if (jobs.isEmpty()) {
             return Optional.empty();
         }
-        UUID id = new ShortId(prefix).among("job", "holdfast jobs", jobs::stream);
-        return Optional.of(ofJob(cluster, cluster.read(api -> api.job(id))));
+        UUID id = new ShortId(prefix).resolve("job", "holdfast jobs", jobs::stream);
+        return Optional.of(findByJob(cluster, cluster.read(api -> api.job(id))));
     }
 
     static <T> Optional<T> ifFound(Supplier<T> lookup) {
@@ -175,18 +178,18 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Selects a path in this backup, given as it was on the client. */
-    BackupSelection at(String meant) {
+    BackupSelection withPath(String clientPath) {
         return new BackupSelection(
                 piece,
-                below(piece.root(), BackupQuery.pathOf(meant))
+                relativize(piece.root(), BackupQuery.pathOf(clientPath))
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
-                                        meant + " is not in backup " + piece.piece() + ".",
+                                        clientPath + " is not in backup " + piece.piece() + ".",
                                         "Name a path in " + piece.dataPiece() + ".")));
     }
 
-    private static Optional<UUID> uuid(String text) {
+    private static Optional<UUID> parseUuid(String text) {
         try {
             return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
         } catch (IllegalArgumentException e) {
@@ -199,17 +202,17 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** @throws CliException if the prefix matches several backups */
-    static Optional<PieceView> onlyOneBeginningWith(String text, Stream<PieceView> pieces) {
+    static Optional<PieceView> findUniqueByPrefix(String text, Stream<PieceView> pieces) {
         String prefix = Letters.lower(text);
         List<PieceView> found =
                 pieces.filter(p -> p.piece().toString().startsWith(prefix))
-                        .limit(MOST_COUNTED)
+                        .limit(MAX_COUNTED_MATCHES)
                         .toList();
         if (found.size() > 1) {
             throw new CliException(
                     ExitCode.USAGE,
                     CliFormat.count(found.size())
-                            + (found.size() == MOST_COUNTED ? " or more" : "")
+                            + (found.size() == MAX_COUNTED_MATCHES ? " or more" : "")
                             + " backups begin with "
                             + text
                             + ".",
@@ -223,12 +226,12 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         return found.stream().findFirst();
     }
 
-    private static PieceView beginningWith(ClusterClient cluster, String text) {
+    private static PieceView requireByPrefix(ClusterClient cluster, String text) {
         return Optional.of(text)
                 .filter(BackupSelection::isIdPrefix)
                 .flatMap(prefix ->
-                        onlyOneBeginningWith(prefix, PagedPieceFetcher.all(cluster))
-                                .or(() -> ofJobBeginningWith(cluster, Letters.lower(prefix))))
+                        findUniqueByPrefix(prefix, PagedPieceFetcher.all(cluster))
+                                .or(() -> findByJobPrefix(cluster, Letters.lower(prefix))))
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
@@ -260,14 +263,14 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                     "Use an absolute path: " + name + ":/" + path + ".");
         }
         List<PieceView> listed = backups.toList();
-        List<BackupSelection> all = having(listed.stream(), path);
+        List<BackupSelection> all = containing(listed.stream(), path);
         long[] times = all.stream().mapToLong(c -> c.piece().backupTime().micros()).toArray();
-        long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at, times);
-        BackupQuery query = (clean ? query(path).clean() : query(path)).until(until);
+        long until = at == null ? Long.MAX_VALUE : TimeOptions.latestBackupMicros(at, times);
+        BackupQuery query = (clean ? queryFor(path).clean() : queryFor(path)).until(until);
         BackupQuery.Choice<BackupSelection> choice =
                 query.choose(all.stream(), one -> one.piece().facts());
         List<String> remarks = new ArrayList<>();
-        choice.skipped().forEach((why, newer) -> remarks.add(skipped(newer.piece(), why)));
+        choice.skipped().forEach((why, newer) -> remarks.add(describeSkipped(newer.piece(), why)));
         if (choice.backup().isEmpty()) {
             remarks.forEach(note);
             throw new CliException(
@@ -287,18 +290,19 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                         other.backupTime().micros() > chosen.piece().backupTime().micros()
                                 && query.allowsForPart(other.facts())
                                 && folders.add(other.dataPiece()))
-                .forEach(newer -> remarks.add(skipped(newer, BackupQuery.Objection.PARTIAL)));
+                .forEach(newer ->
+                        remarks.add(describeSkipped(newer, BackupQuery.Objection.PARTIAL)));
         if (clean && !chosen.piece().facts().isChecked()) {
             remarks.addFirst("That backup is " + BackupLabel.NOT_CHECKED.explained() + ".");
         }
         return new BackupSelection(chosen.piece(), chosen.path(), remarks);
     }
 
-    private static BackupQuery query(String path) {
+    private static BackupQuery queryFor(String path) {
         return BackupQuery.at(Instant.now()).containing(path);
     }
 
-    private static String skipped(PieceView backup, BackupQuery.Objection why) {
+    private static String describeSkipped(PieceView backup, BackupQuery.Objection why) {
         return "The newer backup of %s, id %s, is skipped: %s. To restore from it, name its id."
                 .formatted(
                         CliFormat.time(backup.backupTime()),
@@ -318,23 +322,27 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Returns the backups of a source that are eligible for automatic selection, newest first. */
-    static List<BackupSelection> allowed(ClusterClient cluster, UUID client, String source) {
-        BackupQuery query = query(source);
-        return having(
+    static List<BackupSelection> eligibleBackups(
+            ClusterClient cluster, UUID client, String source) {
+        BackupQuery query = queryFor(source);
+        return containing(
                 backupsOf(cluster, client).filter(backup -> query.allows(backup.facts())), source);
     }
 
     /** Returns a client's backups that may contain a path, newest first. */
-    static List<BackupSelection> having(ClusterClient cluster, UUID client, String meant) {
-        return having(backupsOf(cluster, client), meant);
+    static List<BackupSelection> containing(ClusterClient cluster, UUID client, String clientPath) {
+        return containing(backupsOf(cluster, client), clientPath);
     }
 
     private static Stream<PieceView> backupsOf(ClusterClient cluster, UUID client) {
-        return PagedPieceFetcher.of(
+        return PagedPieceFetcher.stream(
                 client.toString(),
                 filter ->
                         cluster.readNewest(
-                                true, api -> PagedPieceFetcher.known(api, filter, cluster::note)));
+                                true,
+                                api ->
+                                        PagedPieceFetcher.fetchAvailable(
+                                                api, filter, cluster::note)));
     }
 
     /** Whether the backup's data is still stored. */
@@ -342,12 +350,15 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
         return !backup.facts().isGone();
     }
 
-    static List<BackupSelection> having(Stream<PieceView> backups, String meant) {
-        String path = BackupQuery.pathOf(meant);
-        BackupQuery query = query(meant);
-        return (WalSource.isWal(meant) ? backups.sorted(WalBackupSelector.NEWEST_FIRST) : backups)
+    static List<BackupSelection> containing(Stream<PieceView> backups, String clientPath) {
+        String path = BackupQuery.pathOf(clientPath);
+        BackupQuery query = queryFor(clientPath);
+        return (WalSource.isWal(clientPath)
+                        ? backups.sorted(WalBackupSelector.NEWEST_FIRST)
+                        : backups)
                 .filter(p -> query.matches(p.facts()))
-                .flatMap(p -> below(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
+                .flatMap(p ->
+                        relativize(p.root(), path).map(b -> new BackupSelection(p, b)).stream())
                 .toList();
     }
 
@@ -357,7 +368,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Prints which backup was selected, and its warnings. */
-    void tell(CommandOutput output) {
+    void print(CommandOutput output) {
         output.note(
                 "From the backup of "
                         + CliFormat.time(piece.backupTime())
@@ -379,7 +390,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
                             + piece.clientName()
                             + " --last-clean --target DIR");
         }
-        if (query(absolutePath()).isUnconfirmed(facts)) {
+        if (queryFor(absolutePath()).isUnconfirmed(facts)) {
             warnings.add("That backup is " + BackupLabel.UNCONFIRMED.explained() + ".");
         }
         warnings.addAll(remarks);
@@ -387,7 +398,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Returns the selected named source, such as a database; empty if files are selected. */
-    Optional<Source> named() {
+    Optional<Source> namedSource() {
         return Source.at(path.isEmpty() ? piece.root() : "/" + path)
                 .filter(piece.sources()::contains)
                 .map(Source::parse);
@@ -398,21 +409,21 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
      *
      * @param includes each absolute, as {@code ls} shows it, or relative to the selected path
      */
-    List<String> within(List<String> named) {
-        if (named.isEmpty()) {
+    List<String> resolveIncludes(List<String> includes) {
+        if (includes.isEmpty()) {
             return path.isEmpty() ? List.of() : List.of(path);
         }
-        return named.stream().map(this::within).toList();
+        return includes.stream().map(this::resolveInclude).toList();
     }
 
-    private String within(String name) {
+    private String resolveInclude(String name) {
         if (name.isBlank()) {
             throw new CliException(
                     ExitCode.USAGE,
                     "A path to include is empty.",
                     "Give a path, or omit the option to restore everything. Is a variable in your script unset?");
         }
-        String below = name.startsWith("/") ? below(piece.root(), name).orElse(name) : name;
+        String below = name.startsWith("/") ? relativize(piece.root(), name).orElse(name) : name;
         if (path.isEmpty() || ClientResource.isIn("/" + below, "/" + path)) {
             return below;
         }
@@ -426,7 +437,7 @@ record BackupSelection(PieceView piece, String path, List<String> remarks) {
     }
 
     /** Returns {@code path} relative to {@code source}; empty if it is outside. */
-    static Optional<String> below(String source, String path) {
+    static Optional<String> relativize(String source, String path) {
         String root = source.endsWith("/") ? source : source + "/";
         String whole = path.endsWith("/") && path.length() > 1 ? path.replaceAll("/+$", "") : path;
         if (whole.isEmpty() || whole.equals(source) || (whole + "/").equals(root)) {

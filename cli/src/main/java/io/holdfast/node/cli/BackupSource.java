@@ -18,7 +18,7 @@ interface BackupSource extends Closeable {
     BackupSelection find(String text, @Nullable String at);
 
     /** Returns the backups of a client, given by name or id, or of all clients for null; newest first. */
-    List<PieceView> of(@Nullable String client);
+    List<PieceView> listBackups(@Nullable String client);
 
     /** Adds labels and client names from the cluster state to the backups of a bare store. */
     default void readClusterState(Optional<char[]> passphrase) {}

@@ -48,23 +48,23 @@ final class BackupsCommand extends ApiCommand {
     @Mixin private StoreOptions stores = new StoreOptions();
 
     @Override
-    boolean readsBackupsItself() {
+    boolean readsBackupsLocally() {
         return stores.isGiven();
     }
 
     @Override
-    int runItself(CommandOutput output) throws Exception {
+    int runLocally(CommandOutput output) throws Exception {
         try (StoreBackups store = stores.open(null, output)) {
             if (passphraseFile != null) {
                 store.readClusterState(Optional.of(PassphraseReader.read(passphraseFile, false)));
             }
-            List<PieceView> all = client == null ? store.all() : store.of(client);
-            showStored(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output);
+            List<PieceView> all = client == null ? store.all() : store.listBackups(client);
+            printStoreBackups(all.stream().limit(Math.max(1, limit)).toList(), all.size(), output);
             return store.isDamaged() ? ExitCode.INCOMPLETE : ExitCode.DONE;
         }
     }
 
-    private void showStored(List<PieceView> pieces, int all, CommandOutput output) {
+    private void printStoreBackups(List<PieceView> pieces, int total, CommandOutput output) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         "BACKUP",
@@ -81,10 +81,10 @@ final class BackupsCommand extends ApiCommand {
                     piece.clientName(),
                     CliFormat.time(piece.backupTime()),
                     CliFormat.bytes(piece.sizeBytes()),
-                    files(piece),
+                    formatFileCount(piece),
                     piece.facts().labelWords(),
                     piece.facts().machineName(),
-                    sources(piece));
+                    formatSources(piece));
         }
         output.result(pieces, table.isEmpty() ? "The store has no backups." : table.toString());
         output.note(
@@ -92,21 +92,21 @@ final class BackupsCommand extends ApiCommand {
                         + (passphraseFile == null
                                 ? " To see which are suspect, bad or incomplete, add --passphrase-file."
                                 : ""));
-        if (all > pieces.size()) {
+        if (total > pieces.size()) {
             output.note(
-                    CliFormat.count(all - pieces.size())
+                    CliFormat.count(total - pieces.size())
                             + " older ones are not shown; raise --limit.");
         }
     }
 
-    private static String files(PieceView piece) {
+    private static String formatFileCount(PieceView piece) {
         return piece.optional().getOrDefault("files", "-")
                 + (piece.optional().containsKey("leftOut")
                         ? ", without " + piece.optional().get("leftOut")
                         : "");
     }
 
-    private static String sources(PieceView piece) {
+    private static String formatSources(PieceView piece) {
         return piece.sources().stream()
                 .map(s ->
                         piece.lacks().stream().anyMatch(lost -> ClientResource.isIn(lost, s))
@@ -117,23 +117,26 @@ final class BackupsCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        Set<String> silent = new LinkedHashSet<>();
-        Function<Requests.PieceFilter, List<PieceView>> ask =
+        Set<String> unreachable = new LinkedHashSet<>();
+        Function<Requests.PieceFilter, List<PieceView>> fetchPage =
                 filter ->
                         cluster.readNewest(
-                                false, api -> PagedPieceFetcher.known(api, filter, silent::add));
+                                false,
+                                api ->
+                                        PagedPieceFetcher.fetchAvailable(
+                                                api, filter, unreachable::add));
         List<PieceView> pieces =
                 limit > Requests.PieceFilter.MOST
-                        ? PagedPieceFetcher.of(client, ask).limit(limit).toList()
-                        : ask.apply(new Requests.PieceFilter(client, limit));
-        if (silent.isEmpty() || !pieces.isEmpty() || output.isJson()) {
-            show(pieces, output);
+                        ? PagedPieceFetcher.stream(client, fetchPage).limit(limit).toList()
+                        : fetchPage.apply(new Requests.PieceFilter(client, limit));
+        if (unreachable.isEmpty() || !pieces.isEmpty() || output.isJson()) {
+            printCatalogBackups(pieces, output);
         }
-        silent.forEach(who -> output.note("This list may be incomplete. " + who));
-        return silent.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+        unreachable.forEach(who -> output.note("This list may be incomplete. " + who));
+        return unreachable.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
-    private void show(List<PieceView> pieces, CommandOutput output) {
+    private void printCatalogBackups(List<PieceView> pieces, CommandOutput output) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         "BACKUP",
@@ -160,10 +163,10 @@ final class BackupsCommand extends ApiCommand {
                             ? CliFormat.time(piece.expiry())
                             : piece.byPolicy() ? "by its policy" : "never",
                     CliFormat.bytes(piece.sizeBytes()),
-                    files(piece),
+                    formatFileCount(piece),
                     piece.storedBytes().map(CliFormat::bytes).orElse("-"),
                     FileChanges.of(piece.optional()).map(FileChanges::words).orElse("-"),
-                    JobCommandSupport.protection(piece.protection())
+                    JobCommandSupport.formatProtection(piece.protection())
                             + BackupMark.warningOf(piece).map(mark -> " " + mark).orElse("")
                             + (piece.state().equals("NORMAL") ? "" : " " + piece.state())
                             + (piece.keptAt().size() == 1
@@ -172,7 +175,7 @@ final class BackupsCommand extends ApiCommand {
                     piece.originCatalog(),
                     piece.facts().labelWords(),
                     piece.facts().machineName(),
-                    sources(piece));
+                    formatSources(piece));
         }
         output.result(
                 pieces,

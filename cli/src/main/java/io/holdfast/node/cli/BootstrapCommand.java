@@ -70,13 +70,13 @@ final class BootstrapCommand {
         private String name = "";
 
         @Option(names = "--out", paramLabel = "FILE", description = "Default: CLIENT.run, here.")
-        private @Nullable Path out;
+        private @Nullable Path outputFile;
 
         @Option(
                 names = "--agent",
                 paramLabel = "FILE",
                 description = "The agent's archive. Default: that of this installation.")
-        private @Nullable Path agent;
+        private @Nullable Path agentArchive;
 
         @Option(
                 names = "--passphrase-file",
@@ -90,22 +90,25 @@ final class BootstrapCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Path archive = archive();
+            Path archive = findAgentArchive();
             boolean isNew =
-                    !ResourceFieldOptions.given(spec, EditableResourceType.CLIENT).isEmpty();
+                    !ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT).isEmpty();
             ClientCommand.Keyed client =
                     isNew
-                            ? ClientCommand.Add.fresh(cluster, spec, name, false, passphraseFile)
-                            : known(cluster);
-            List<Path> files = files(out, ClientResource.of(client.view().toResource()));
+                            ? ClientCommand.Add.prepareClient(
+                                    cluster, spec, name, false, passphraseFile)
+                            : existingClient(cluster);
+            List<Path> files =
+                    installerPaths(outputFile, ClientResource.of(client.view().toResource()));
             List<Path> unfinished = new ArrayList<>();
             try {
                 for (Path file : files) {
-                    unfinished.add(create(file)); // before the cluster state is changed
+                    unfinished.add(createExecutable(file)); // before the cluster state is changed
                 }
                 Saved<InvitationIssuer.Agents> invited =
                         new InvitationIssuer(cluster, validity)
-                                .agents(client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
+                                .inviteAgents(
+                                        client.view(), client.keys(), List.of(Site.LOCAL, Site.DR));
                 List<Built> built = new ArrayList<>();
                 StringBuilder text =
                         new StringBuilder(isNew ? "Client " + name + " is added.\n" : "");
@@ -127,7 +130,7 @@ final class BootstrapCommand {
                                             line.where(),
                                             line.until()));
                 }
-                output.saved(invited.with(built), text.toString());
+                output.printSaved(invited.with(built), text.toString());
                 return ExitCode.DONE;
             } finally {
                 for (Path file : unfinished) {
@@ -136,9 +139,9 @@ final class BootstrapCommand {
             }
         }
 
-        private Path archive() throws IOException {
+        private Path findAgentArchive() throws IOException {
             Path archive =
-                    Optional.ofNullable(agent)
+                    Optional.ofNullable(agentArchive)
                             .or(Invitation::agentArchive)
                             .orElseThrow(() ->
                                     new CliException(
@@ -156,7 +159,7 @@ final class BootstrapCommand {
         }
 
         /** Loads an existing client without affecting its running agents. Only a revoked client gets a new secret. */
-        private ClientCommand.Keyed known(ClusterClient cluster) throws IOException {
+        private ClientCommand.Keyed existingClient(ClusterClient cluster) throws IOException {
             ResourceView view =
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .filter(client -> client.name().equals(name))
@@ -170,7 +173,7 @@ final class BootstrapCommand {
 
             return new ClientCommand.Keyed(
                     view,
-                    AgentEnroller.byPassphrase(
+                    AgentEnroller.keysFromPassphrase(
                             cluster,
                             client,
                             passphraseFile,
@@ -179,15 +182,15 @@ final class BootstrapCommand {
     }
 
     /** Returns the installer paths: the client's own, then its stand-in's, if any. */
-    private static List<Path> files(@Nullable Path out, ClientResource client) {
-        Path own = out != null ? out : Path.of(client.name() + ".run");
+    private static List<Path> installerPaths(@Nullable Path outputFile, ClientResource client) {
+        Path own = outputFile != null ? outputFile : Path.of(client.name() + ".run");
         String standIn = String.valueOf(own.getFileName()).replaceFirst("(\\.run)?$", "-dr$1");
         return client.drAddress().isPresent()
                 ? List.of(own, own.resolveSibling(standIn))
                 : List.of(own);
     }
 
-    private static Path create(Path file) throws IOException {
+    private static Path createExecutable(Path file) throws IOException {
         try {
             return Files.createFile(
                     file,

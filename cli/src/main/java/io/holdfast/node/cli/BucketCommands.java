@@ -71,7 +71,7 @@ final class BucketCommands {
                 names = "--ca",
                 paramLabel = "FILE",
                 description = "The certificates to trust for the endpoint, as PEM.")
-        private @Nullable Path authorities;
+        private @Nullable Path caFile;
 
         @Option(
                 names = "--tail-seconds",
@@ -98,30 +98,30 @@ final class BucketCommands {
         @Spec private CommandSpec spec = CommandSpec.create();
 
         /** @param previous the store's current settings, used for the options that are not given */
-        BucketSettings settings(Optional<BucketSettings> before) {
+        BucketSettings settings(Optional<BucketSettings> previous) {
             return new BucketSettings(
                     BucketLocation.parse(location),
-                    given(endpoint, BucketSettings::endpoint)
-                            .or(() -> before.flatMap(BucketSettings::endpoint)),
+                    mapOption(endpoint, BucketSettings::endpoint)
+                            .or(() -> previous.flatMap(BucketSettings::endpoint)),
                     Optional.ofNullable(region)
-                            .or(() -> before.map(BucketSettings::region))
+                            .or(() -> previous.map(BucketSettings::region))
                             .orElse("us-east-1"),
-                    given(credentials, AtBucket::absolute)
-                            .or(() -> before.flatMap(BucketSettings::credentials)),
-                    given(authorities, AtBucket::absolute)
-                            .or(() -> before.flatMap(BucketSettings::authorities)),
-                    given(tailSeconds, n -> Duration.ofSeconds(n))
-                            .or(() -> before.map(BucketSettings::tail))
+                    mapOption(credentials, AtBucket::absolute)
+                            .or(() -> previous.flatMap(BucketSettings::credentials)),
+                    mapOption(caFile, AtBucket::absolute)
+                            .or(() -> previous.flatMap(BucketSettings::authorities)),
+                    mapOption(tailSeconds, n -> Duration.ofSeconds(n))
+                            .or(() -> previous.map(BucketSettings::tail))
                             .orElse(Duration.ofMinutes(5)),
-                    given(cacheGb, n -> n * 1_000_000_000L)
-                            .or(() -> before.map(BucketSettings::cacheBytes))
+                    mapOption(cacheGb, n -> n * 1_000_000_000L)
+                            .or(() -> previous.map(BucketSettings::cacheBytes))
                             .orElse(2_000_000_000L),
-                    given(scrubDays, n -> Duration.ofDays(n))
-                            .or(() -> before.map(BucketSettings::scrub))
+                    mapOption(scrubDays, n -> Duration.ofDays(n))
+                            .or(() -> previous.map(BucketSettings::scrub))
                             .orElse(Duration.ofDays(90)));
         }
 
-        private static <T, U> Optional<U> given(@Nullable T option, Function<T, U> read) {
+        private static <T, U> Optional<U> mapOption(@Nullable T option, Function<T, U> read) {
             return Optional.ofNullable(option).map(read);
         }
 
@@ -174,25 +174,25 @@ final class BucketCommands {
                 required = true,
                 paramLabel = "FILE",
                 description = "The node's node.yml.")
-        private Path file = Path.of("");
+        private Path configFile = Path.of("");
 
         @Override
         int run(CommandOutput output) throws IOException, ConfigException {
-            NodeConfig config = NodeConfig.load(file);
+            NodeConfig config = NodeConfig.load(configFile);
             if (!config.is(NodeConfig.STORAGE)) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "Node " + config.node() + " has no storage.",
                         "Name the node.yml of a node with the role storage.");
             }
-            NodeStoreBinding own = new NodeStoreBinding(config);
-            own.requirePresent();
-            Optional<BucketSettings> before = before(own.folder());
-            BucketSettings settings = settings(before);
+            NodeStoreBinding binding = new NodeStoreBinding(config);
+            binding.requirePresent();
+            Optional<BucketSettings> previous = previousSettings(binding.folder());
+            BucketSettings settings = settings(previous);
             AccessKeySource key = checkKey(settings, output);
             Bucket.Capabilities server =
-                    BucketSettingsFile.attach(own.folder(), settings, Bucket.Opener.INSTALLED);
-            boolean changed = !before.equals(Optional.of(settings));
+                    BucketSettingsFile.attach(binding.folder(), settings, Bucket.Opener.INSTALLED);
+            boolean changed = !previous.equals(Optional.of(settings));
             output.result(
                     Map.of(
                             "node",
@@ -232,7 +232,7 @@ final class BucketCommands {
         private AccessKeySource checkKey(BucketSettings settings, CommandOutput output)
                 throws IOException {
             if (settings.credentials().isPresent()) {
-                KeyFileAccessCheck.check(settings.credentials().get(), file)
+                KeyFileAccessCheck.check(settings.credentials().get(), configFile)
                         .ifPresent(output::note);
                 return AccessKeySource.FILE;
             }
@@ -240,14 +240,14 @@ final class BucketCommands {
                 AccessKeySource source = bucket.keySource();
                 // Unlike user.name, this works for a container's user who has no name.
                 String caller = Files.getOwner(Path.of("/proc/self")).getName();
-                KeyFileAccessCheck.check(source, caller, Files.getOwner(file).getName())
+                KeyFileAccessCheck.check(source, caller, Files.getOwner(configFile).getName())
                         .ifPresent(output::note);
                 return source;
             }
         }
 
         /** Treats corrupt settings as absent, since this command is the way to rewrite them. */
-        private static Optional<BucketSettings> before(Path store) throws IOException {
+        private static Optional<BucketSettings> previousSettings(Path store) throws IOException {
             try {
                 return BucketSettingsFile.settings(store);
             } catch (StoreException.Corrupt e) {
@@ -303,8 +303,8 @@ final class BucketCommands {
                             "store", folder.toString(),
                             "packs", found.packs(),
                             "bytes", found.bytes(),
-                            "newest", found.newest().map(Fetch::time).orElse(""),
-                            "record", found.record().map(Fetch::time).orElse(""),
+                            "newest", found.newest().map(Fetch::formatTime).orElse(""),
+                            "record", found.record().map(Fetch::formatTime).orElse(""),
                             "problems", problems),
                     "%s is the store of %s now: %s in %s packs%s.\n%s\n"
                             .formatted(
@@ -313,12 +313,12 @@ final class BucketCommands {
                                     CliFormat.bytes(found.bytes()),
                                     CliFormat.count(found.packs()),
                                     found.newest()
-                                            .map(at -> ", the last of " + time(at))
+                                            .map(at -> ", the last of " + formatTime(at))
                                             .orElse(""),
                                     found.record()
                                             .map(at ->
                                                     "Its copy of the cluster state is from "
-                                                            + time(at)
+                                                            + formatTime(at)
                                                             + ". Start its node; or, where that is lost: holdfast recover --store "
                                                             + folder)
                                             .orElse(
@@ -326,7 +326,7 @@ final class BucketCommands {
             return problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private static String time(Instant at) {
+        private static String formatTime(Instant at) {
             return at.truncatedTo(ChronoUnit.SECONDS).toString();
         }
     }

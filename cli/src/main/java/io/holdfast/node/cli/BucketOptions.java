@@ -35,7 +35,7 @@ final class BucketOptions {
             names = "--ca",
             paramLabel = "FILE",
             description = "For a bucket: the certificates to trust, as PEM.")
-    private @Nullable Path authorities;
+    private @Nullable Path caFile;
 
     /** Returns the settings for read-only access to a bucket. */
     BucketSettings settings(String location) {
@@ -44,7 +44,7 @@ final class BucketOptions {
                 Optional.ofNullable(endpoint).map(BucketSettings::endpoint),
                 region,
                 Optional.ofNullable(credentials).map(Path::toAbsolutePath),
-                Optional.ofNullable(authorities).map(Path::toAbsolutePath),
+                Optional.ofNullable(caFile).map(Path::toAbsolutePath),
                 Duration.ofMinutes(5),
                 0,
                 Duration.ofDays(90));

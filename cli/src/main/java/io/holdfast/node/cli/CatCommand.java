@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
         })
 final class CatCommand extends BackupReadCommand {
     private static final int BUFFER_BYTES = 64 << 10;
-    private static final int MOST_JSON_BYTES = 16_000_000;
+    private static final int MAX_JSON_BYTES = 16_000_000;
 
     /** The formats of {@code --archive}. */
     enum Archive {
@@ -58,10 +58,10 @@ final class CatCommand extends BackupReadCommand {
         }
     }
 
-    @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP)
-    private String what = "";
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP_HELP)
+    private String backupSpec = "";
 
-    @Option(names = "--at", paramLabel = "TIME", description = AT)
+    @Option(names = "--at", paramLabel = "TIME", description = AT_HELP)
     private @Nullable String at;
 
     @Option(
@@ -71,7 +71,7 @@ final class CatCommand extends BackupReadCommand {
     private @Nullable Archive archive;
 
     @Override
-    void check(CommandOutput output) throws IOException {
+    void validateOptions(CommandOutput output) throws IOException {
         if (archive != null && output.isJson()) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -91,9 +91,9 @@ final class CatCommand extends BackupReadCommand {
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws IOException {
-        BackupSelection choice = choose(backups, what, at, output);
+        BackupSelection choice = selectBackup(backups, backupSpec, at, output);
         PieceReader piece = backups.open(choice.piece());
-        List<String> paths = choice.within(List.of());
+        List<String> paths = choice.resolveIncludes(List.of());
         int omissions = warnOfOmissions(choice.piece(), piece, paths, output);
         ManifestEntry entry = piece.entry(choice.path()).orElseThrow(() -> notInBackup(choice));
         // A single file is complete even if the catalog reports that others were omitted.
@@ -102,7 +102,7 @@ final class CatCommand extends BackupReadCommand {
                         ? OmissionReport.of(piece, paths).omissions().isEmpty()
                         : omissions == 0;
         if (output.isJson()) {
-            output.result(printed(piece, entry, choice), "");
+            output.result(toJsonResult(piece, entry, choice), "");
             return whole ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
         // Unlike System.out, this stream reports a full disk.
@@ -115,7 +115,7 @@ final class CatCommand extends BackupReadCommand {
                 new FileContent(piece, entry).copyTo(out);
             } else {
                 code =
-                        archive(
+                        writeArchive(
                                 archive == Archive.TAR ? new TarWriter(out) : new ZipWriter(out),
                                 piece,
                                 entry,
@@ -135,15 +135,15 @@ final class CatCommand extends BackupReadCommand {
     /** The result of {@code --json}. */
     record Printed(UUID backup, String path, long size, String base64) {}
 
-    private static Printed printed(PieceReader piece, ManifestEntry file, BackupSelection choice)
-            throws IOException {
+    private static Printed toJsonResult(
+            PieceReader piece, ManifestEntry file, BackupSelection choice) throws IOException {
         requireFile(file, choice.absolutePath());
-        if (file.size() > MOST_JSON_BYTES) {
+        if (file.size() > MAX_JSON_BYTES) {
             throw new CliException(
                     ExitCode.USAGE,
                     choice.absolutePath()
                             + " is larger than "
-                            + CliFormat.bytes(MOST_JSON_BYTES)
+                            + CliFormat.bytes(MAX_JSON_BYTES)
                             + ", too large for JSON.",
                     "Omit --json.");
         }
@@ -178,7 +178,7 @@ final class CatCommand extends BackupReadCommand {
         }
     }
 
-    private static int archive(
+    private static int writeArchive(
             ArchiveWriter<?> writer,
             PieceReader piece,
             ManifestEntry top,

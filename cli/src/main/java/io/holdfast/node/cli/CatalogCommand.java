@@ -27,7 +27,7 @@ final class CatalogCommand {
 
     /** The option {@code --node}, which selects the node that serves a catalog. */
     static final class NodeOption {
-        private static final Duration OPENS = Duration.ofSeconds(60);
+        private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
 
         @Option(
                 names = "--node",
@@ -37,27 +37,29 @@ final class CatalogCommand {
         private @Nullable String node;
 
         /** Sets the catalog's address field from {@code --node}, if given. */
-        void into(Map<String, String> given, ClusterClient cluster) {
+        void putAddress(Map<String, String> fields, ClusterClient cluster) {
             if (node == null) {
                 return;
             }
-            StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
-            if (given.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
+            StatusView.Member member =
+                    NodeCommand.requireMember(cluster.read(api -> api.status()), node);
+            if (fields.containsKey("address") || !member.site().equals(Site.LOCAL.word())) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        given.containsKey("address")
+                        fields.containsKey("address")
                                 ? "--node and --address cannot be combined."
                                 : "Node " + node + " is of site " + member.site() + ".",
                         "Name one node of the local site; DR has all catalogs in one. See: holdfast node list.");
             }
-            given.put(
+            fields.put(
                     "address",
                     Endpoint.of(Endpoint.parse(member.address()).host(), ClusterPlan.CATALOG)
                             .toString());
         }
 
         /** Returns the Replication row that maps a catalog to DR's combined catalog; empty if the row exists or there is no DR. */
-        static Optional<ResourceView> wayToDr(ResourceView written, ClusterClient cluster) {
+        static Optional<ResourceView> missingReplicationRow(
+                ResourceView written, ClusterClient cluster) {
             CatalogResource catalog = CatalogResource.of(written.toResource());
             if (catalog.combined()
                     || cluster.read(api -> api.resources(Resource.Type.REPLICATION.word())).stream()
@@ -83,7 +85,7 @@ final class CatalogCommand {
          *
          * @return false on timeout
          */
-        boolean isServed(String catalog, ClusterClient cluster, CommandOutput output) {
+        boolean awaitServed(String catalog, ClusterClient cluster, CommandOutput output) {
             if (node == null) {
                 return true;
             }
@@ -94,7 +96,7 @@ final class CatalogCommand {
                                 c.name().equals(catalog)
                                         && c.site().equals(Site.LOCAL.word())
                                         && c.reachable())) {
-                    if (System.nanoTime() - began > OPENS.toNanos()) {
+                    if (System.nanoTime() - began > OPEN_TIMEOUT.toNanos()) {
                         progress.note(
                                 "Node "
                                         + node
@@ -154,13 +156,13 @@ final class CatalogCommand {
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.CATALOG.word()))) {
                 CatalogResource catalog = CatalogResource.of(view.toResource());
-                Endpoint at = cluster.current(catalog.address());
+                Endpoint at = cluster.currentAddress(catalog.address());
                 Listed listed =
                         new Listed(
                                 view,
-                                node(status, at),
+                                nodeAt(status, at),
                                 clients.getOrDefault(view.name(), 0L),
-                                pieces(status, at));
+                                backupCount(status, at));
                 all.add(listed);
                 table.row(
                         view.name(),
@@ -174,7 +176,7 @@ final class CatalogCommand {
             return ExitCode.DONE;
         }
 
-        private static @Nullable String node(StatusView status, Endpoint address) {
+        private static @Nullable String nodeAt(StatusView status, Endpoint address) {
             return status.members().stream()
                     .filter(member ->
                             Endpoint.parse(member.address()).host().equals(address.host()))
@@ -183,7 +185,7 @@ final class CatalogCommand {
                     .orElse(null);
         }
 
-        private static @Nullable Long pieces(StatusView status, Endpoint address) {
+        private static @Nullable Long backupCount(StatusView status, Endpoint address) {
             return status.catalogs().stream()
                     .filter(c -> c.reachable() && c.endpoint().equals(address.toString()))
                     .map(StatusView.CatalogState::pieces)

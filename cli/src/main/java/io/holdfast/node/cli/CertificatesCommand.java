@@ -39,7 +39,7 @@ final class CertificatesCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         List<CertificateView> all = cluster.read(api -> api.certificates());
-        output.result(all, show(all));
+        output.result(all, formatTable(all));
         return ExitCode.DONE;
     }
 
@@ -47,7 +47,7 @@ final class CertificatesCommand extends ApiCommand {
         return (c.endsSoon() ? "EXPIRES SOON " : "") + (c.problem() == null ? "" : c.problem());
     }
 
-    static String show(List<CertificateView> all) {
+    static String formatTable(List<CertificateView> all) {
         CliFormat.Table table = new CliFormat.Table("CERTIFICATE", "OF", "SEEN BY", "UNTIL", "");
         all.stream()
                 .sorted(
@@ -74,14 +74,14 @@ final class CertificatesCommand extends ApiCommand {
     static final class Renew implements Callable<Integer> {
         @Mixin private CommonOptions options = new CommonOptions();
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Option(
                 names = "--days",
                 converter = DurationConverter.Days.class,
                 paramLabel = "N",
                 description = "Validity. Default: two years.")
-        private int days = (int) ClusterFolderCreator.MEMBER_VALIDITY.toDays();
+        private int validityDays = (int) ClusterFolderCreator.MEMBER_VALIDITY.toDays();
 
         @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -97,16 +97,16 @@ final class CertificatesCommand extends ApiCommand {
             TlsMaterial own = TlsMaterial.load(context.identity());
             CertificateAuthority issuer;
             try (ClusterClient cluster = new ClusterClient(context, own, output::note)) {
-                issuer = members.open(cluster);
+                issuer = caOptions.open(cluster);
             }
-            Duration life = Duration.ofDays(days);
-            if (InServerCommandRunner.isCurrent()) {
+            Duration validity = Duration.ofDays(validityDays);
+            if (InServerCommandRunner.isInServer()) {
                 output.note("Your own certificate belongs to your account, and is unchanged.");
             } else {
-                own.renew(issuer.renew(own.chain().get(0), life));
+                own.renew(issuer.renew(own.chain().get(0), validity));
             }
             try (ClusterClient cluster = ClusterClient.open(context, output::note)) {
-                return renew(cluster, output, issuer, life, own);
+                return renew(cluster, output, issuer, validity, own);
             }
         }
 
@@ -114,7 +114,7 @@ final class CertificatesCommand extends ApiCommand {
                 ClusterClient cluster,
                 CommandOutput output,
                 CertificateAuthority issuer,
-                Duration life,
+                Duration validity,
                 TlsMaterial own)
                 throws CertificateException, IOException {
             List<CertificateView> before = cluster.read(api -> api.certificates());
@@ -125,7 +125,7 @@ final class CertificatesCommand extends ApiCommand {
                         chains.add(
                                 Pem.text(
                                         issuer.renewForNode(
-                                                Pem.certificates(certificate.chain()), life)));
+                                                Pem.certificates(certificate.chain()), validity)));
                     } catch (CertificateException e) {
                         throw new CliException(
                                 ExitCode.REFUSED,
@@ -142,13 +142,13 @@ final class CertificatesCommand extends ApiCommand {
                     new ArrayList<>(
                             cluster.write(api ->
                                     api.renewCertificates(new CertificateApi.Renewals(chains))));
-            if (!InServerCommandRunner.isCurrent()) {
+            if (!InServerCommandRunner.isInServer()) {
                 renewed.add(own.identity().subject());
-                record(cluster, own);
-                new MethodStatementClient(cluster).renew();
+                updateOperatorExpiry(cluster, own);
+                new MethodStatementClient(cluster).renewSignatures();
             }
             if (!cluster.read(api -> api.resources(Resource.Type.ACCOUNT.word())).isEmpty()) {
-                renewed.addAll(new AccountSupport(cluster).renew(issuer, life));
+                renewed.addAll(new AccountSupport(cluster).renew(issuer, validity));
             }
             List<String> missing =
                     before.stream()
@@ -171,7 +171,7 @@ final class CertificatesCommand extends ApiCommand {
             return missing.isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         }
 
-        private static void record(ClusterClient cluster, TlsMaterial own) {
+        private static void updateOperatorExpiry(ClusterClient cluster, TlsMaterial own) {
             Instant until = own.chain().get(0).getNotAfter().toInstant();
             cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
                     .filter(r -> r.name().equals(own.identity().id()))

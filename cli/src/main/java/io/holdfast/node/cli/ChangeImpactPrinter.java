@@ -7,7 +7,7 @@ import java.util.List;
 
 /** Shows the impact of changes to the resource DB before they are made. */
 record ChangeImpactPrinter(ForecastView forecast) {
-    private static final int SHOWN = 20;
+    private static final int MAX_LINES_SHOWN = 20;
 
     /** Fetches the forecast for the changes from the leader. */
     static ChangeImpactPrinter of(ClusterClient cluster, Requests.Changes changes) {
@@ -15,7 +15,7 @@ record ChangeImpactPrinter(ForecastView forecast) {
     }
 
     /** Returns one sentence for each loss that the changes would cause. */
-    List<String> lines() {
+    List<String> losses() {
         List<String> lines = new ArrayList<>();
         forecast.ending()
                 .forEach(e ->
@@ -48,24 +48,26 @@ record ChangeImpactPrinter(ForecastView forecast) {
     }
 
     /** Formats the losses and weakened protections, one per line, up to {@link #MAX_LINES_SHOWN}. */
-    String text() {
-        List<String> lines = lines();
+    String formatWarnings() {
+        List<String> lines = losses();
         lines.addAll(forecast.weaker());
         StringBuilder text = new StringBuilder();
-        lines.stream().limit(SHOWN).forEach(l -> text.append("! ").append(l).append('\n'));
-        if (lines.size() > SHOWN) {
+        lines.stream()
+                .limit(MAX_LINES_SHOWN)
+                .forEach(l -> text.append("! ").append(l).append('\n'));
+        if (lines.size() > MAX_LINES_SHOWN) {
             text.append("! And ")
-                    .append(CliFormat.count(lines.size() - SHOWN))
+                    .append(CliFormat.count(lines.size() - MAX_LINES_SHOWN))
                     .append(" more; all: --dry-run --json\n");
         }
         return text.toString();
     }
 
     /** Formats the changes that the cluster would refuse, one per line. */
-    String refusals() {
+    String formatRefusals() {
         StringBuilder text = new StringBuilder();
         forecast.refused().stream()
-                .limit(SHOWN)
+                .limit(MAX_LINES_SHOWN)
                 .forEach(r ->
                         text.append(r.resource())
                                 .append(": ")
@@ -76,18 +78,19 @@ record ChangeImpactPrinter(ForecastView forecast) {
     }
 
     /** Throws unless the cluster would accept the changes and the user confirms any losses. */
-    void accept(ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
+    void requireAccepted(
+            ClusterClient cluster, ConfirmationOptions confirmation, CommandOutput output) {
         if (!forecast.refused().isEmpty()) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    refusals().strip(),
+                    formatRefusals().strip(),
                     "Nothing was changed. Correct that first.");
         }
-        if (!text().isEmpty()) {
-            output.note(text().strip());
+        if (!formatWarnings().isEmpty()) {
+            output.note(formatWarnings().strip());
         }
         // Weakened protection is reported but needs no confirmation, since it can be reverted.
-        if (!lines().isEmpty()) {
+        if (!losses().isEmpty()) {
             confirmation.require(
                     cluster.context().name(), "Lines marked ! show what would be lost.", output);
         }

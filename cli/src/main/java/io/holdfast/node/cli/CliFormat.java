@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats numbers, times and tables for the terminal. */
 final class CliFormat {
-    private static final DateTimeFormatter TIME =
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
 
     private CliFormat() {}
@@ -58,14 +58,14 @@ final class CliFormat {
     static String time(@Nullable Moment moment) {
         return moment == null
                 ? "-"
-                : TIME.format(
+                : TIME_FORMAT.format(
                         Instant.EPOCH
                                 .plus(moment.micros(), ChronoUnit.MICROS)
                                 .atZone(ZoneId.systemDefault()));
     }
 
     /** Formats a suffix like {@code : RPO at risk since 2026-11-22T10:00:00Z, 12 changes, 3.4 MB}; empty for null. */
-    static String atRisk(@Nullable RpoAtRisk risk) {
+    static String rpoRiskSuffix(@Nullable RpoAtRisk risk) {
         return risk == null
                 ? ""
                 : ": RPO at risk since "
@@ -100,15 +100,15 @@ final class CliFormat {
     /** Lines with aligned columns. A header that begins with {@code >} is right-aligned. */
     static final class Table {
         /** A longer cell widens only its own row, since clients control the length of their paths. */
-        private static final int WIDEST = 200;
+        private static final int MAX_COLUMN_WIDTH = 200;
 
         private final List<String> header = new ArrayList<>();
-        private final List<Boolean> right = new ArrayList<>();
+        private final List<Boolean> rightAligned = new ArrayList<>();
         private final List<List<String>> rows = new ArrayList<>();
 
         Table(String... columns) {
             for (String column : columns) {
-                right.add(column.startsWith(">"));
+                rightAligned.add(column.startsWith(">"));
                 header.add(column.startsWith(">") ? column.substring(1) : column);
             }
         }
@@ -130,7 +130,7 @@ final class CliFormat {
             if (!Verbose.isOn()) {
                 int at = header.indexOf(column);
                 header.remove(at);
-                right.remove(at);
+                rightAligned.remove(at);
                 rows.forEach(row -> row.remove(at));
             }
             return this;
@@ -149,7 +149,7 @@ final class CliFormat {
             for (List<String> row : all) {
                 for (int i = 0; i < width.length; i++) {
                     int length = length(row.get(i));
-                    width[i] = Math.max(width[i], length > WIDEST ? 0 : length);
+                    width[i] = Math.max(width[i], length > MAX_COLUMN_WIDTH ? 0 : length);
                 }
             }
             StringBuilder text = new StringBuilder();
@@ -158,9 +158,9 @@ final class CliFormat {
                 for (int i = 0; i < width.length; i++) {
                     String cell = row.get(i);
                     int pad = Math.max(0, width[i] - length(cell));
-                    text.repeat(' ', right.get(i) ? pad : 0).append(cell);
+                    text.repeat(' ', rightAligned.get(i) ? pad : 0).append(cell);
                     end = cell.isBlank() ? end : text.length();
-                    text.repeat(' ', right.get(i) ? 2 : pad + 2);
+                    text.repeat(' ', rightAligned.get(i) ? 2 : pad + 2);
                 }
                 text.setLength(end);
                 text.append('\n');

@@ -59,18 +59,18 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast client list"})
 final class ClientCommand {
 
-    private static final List<Site> BOTH = List.of(Site.LOCAL, Site.DR);
+    private static final List<Site> BOTH_SITES = List.of(Site.LOCAL, Site.DR);
 
     /** A client, with the keys that its agents are to get. */
     record Keyed(ResourceView view, ClientKeys keys) {}
 
     /** Fills in the defaults of a new client's fields. */
-    static Map<String, String> completed(
-            Map<String, String> given, String name, ClusterClient cluster) {
-        given.putIfAbsent("address", name);
-        given.putIfAbsent("owner", cluster.context().operator());
-        given.putIfAbsent("group", ClusterFolderCreator.GROUP);
-        return given;
+    static Map<String, String> withDefaults(
+            Map<String, String> fields, String name, ClusterClient cluster) {
+        fields.putIfAbsent("address", name);
+        fields.putIfAbsent("owner", cluster.context().operator());
+        fields.putIfAbsent("group", ClusterFolderCreator.GROUP);
+        return fields;
     }
 
     /** Adds a client. */
@@ -158,7 +158,7 @@ final class ClientCommand {
                 help = true,
                 description =
                         "Add all clients of a CSV file, instead of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
-        private @Nullable Path from;
+        private @Nullable Path csvFile;
 
         @Option(
                 names = "--dry-run",
@@ -180,15 +180,15 @@ final class ClientCommand {
                         "--private is for one client, and --from adds many.",
                         "Add them, then: holdfast client set NAME --private");
             }
-            var wishes =
+            var importOptions =
                     new ClientImport.Options(
-                            ResourceFieldOptions.given(spec, EditableResourceType.CLIENT),
+                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
                             invite,
                             dryRun,
                             validity,
                             clusterDir,
                             passphraseFile);
-            return new ClientImport(cluster, output, wishes).run(file);
+            return new ClientImport(cluster, output, importOptions).run(file);
         }
 
         /** Adds the client fields as options. Those with a default are optional. */
@@ -200,20 +200,20 @@ final class ClientCommand {
                     Set.of("address", "owner", "group"));
         }
 
-        private static ClientResource client(
+        private static ClientResource clientFromOptions(
                 ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
-            Map<String, String> given =
-                    completed(
-                            ResourceFieldOptions.given(spec, EditableResourceType.CLIENT),
+            Map<String, String> fields =
+                    withDefaults(
+                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
                             name,
                             cluster);
             if (isPrivate) {
-                DedupDomainAssigner.namePrivateKey(given, name);
+                DedupDomainAssigner.putPrivateKeyField(fields, name);
             }
             return ClientResource.of(
                     ApplyPlan.change(
                                     new ResourceYamlFile.Entry(
-                                            EditableResourceType.CLIENT, name, given, "", 1),
+                                            EditableResourceType.CLIENT, name, fields, "", 1),
                                     Optional.empty(),
                                     JobCommandSupport::newId)
                             .orElseThrow()
@@ -222,7 +222,7 @@ final class ClientCommand {
         }
 
         /** Builds a new client and its keys from the command's options. Saves nothing yet, except a private dedup domain's key. */
-        static Keyed fresh(
+        static Keyed prepareClient(
                 ClusterClient cluster,
                 CommandSpec spec,
                 String name,
@@ -230,7 +230,7 @@ final class ClientCommand {
                 @Nullable Path passphraseFile)
                 throws IOException {
             requireValidName(name);
-            ClientResource client = client(cluster, spec, name, isPrivate);
+            ClientResource client = clientFromOptions(cluster, spec, name, isPrivate);
             String group = client.group();
 
             List<ResourceView> others =
@@ -242,7 +242,7 @@ final class ClientCommand {
                         "Choose another name. For a new join command: holdfast client enrol "
                                 + name);
             }
-            others.forEach(other -> requireOtherAddresses(client, other));
+            others.forEach(other -> requireDistinctAddresses(client, other));
             List<String> groups =
                     cluster.read(api -> api.resources(Resource.Type.GROUP.word())).stream()
                             .map(ResourceView::name)
@@ -259,20 +259,20 @@ final class ClientCommand {
             }
             DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
             if (isPrivate) {
-                domains.makePrivateKey(name);
+                domains.createPrivateKey(name);
             }
-            Resource key = domains.key(client.domainKey());
+            Resource key = domains.requireKey(client.domainKey());
             UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
             Resource resource = client.toResource(id);
             return new Keyed(
                     ResourceView.of(resource, 0),
-                    AgentEnroller.firstKeys(cluster, resource, key, passphraseFile));
+                    AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
         }
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            if (from != null) {
-                return addAll(from, cluster, output);
+            if (csvFile != null) {
+                return addAll(csvFile, cluster, output);
             }
             if (dryRun) {
                 throw new CliException(
@@ -280,30 +280,32 @@ final class ClientCommand {
                         "--dry-run needs --from; nothing was added.",
                         "Name a CSV file with --from, or omit --dry-run.");
             }
-            Keyed fresh = fresh(cluster, spec, name, isPrivate, passphraseFile);
+            Keyed fresh = prepareClient(cluster, spec, name, isPrivate, passphraseFile);
             ResourceView added = fresh.view();
             ClientKeys keys = fresh.keys();
             UUID id = added.id();
             ClientResource client = ClientResource.of(added.toResource());
             if (invite
                     || Endpoint.parse(
-                                    ResourceFieldOptions.given(spec, EditableResourceType.CLIENT)
+                                    ResourceFieldOptions.givenFields(
+                                                    spec, EditableResourceType.CLIENT)
                                             .getOrDefault("address", name))
                             .port()
                             .isEmpty()) {
                 Saved<InvitationIssuer.Agents> invited =
-                        new InvitationIssuer(cluster, validity).agents(added, keys, BOTH);
+                        new InvitationIssuer(cluster, validity)
+                                .inviteAgents(added, keys, BOTH_SITES);
                 boolean lacksStandIn =
                         client.drAddress().isEmpty()
                                 && !client.isAtNeitherSite()
                                 && !cluster.context().nodes(Site.DR).isEmpty();
-                output.saved(
+                output.printSaved(
                         invited,
                         "Client "
                                 + name
                                 + " is added. "
                                 + invited.result().text()
-                                + hint(client)
+                                + deviceHint(client)
                                 + (lacksStandIn
                                         ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol "
                                                 + name
@@ -317,17 +319,18 @@ final class ClientCommand {
             result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
             StringBuilder text = new StringBuilder();
             text.append("Client ").append(name).append(" is ").append(id).append(". ");
-            text.append(AgentEnroller.start(enrolled.folders())).append(hint(client));
+            text.append(AgentEnroller.startInstructions(enrolled.folders()))
+                    .append(deviceHint(client));
             if (client.drAddress().isEmpty() && !client.isAtNeitherSite()) {
                 text.append(
                         "It has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.\n");
             }
-            output.saved(enrolled.stored().with(result), text.toString());
+            output.printSaved(enrolled.stored().with(result), text.toString());
             return ExitCode.DONE;
         }
     }
 
-    private static String hint(ClientResource client) {
+    private static String deviceHint(ClientResource client) {
         return client.isDevice()
                 ? """
                 Say where its settings and its tag are, in the file data/settings.json of its agent, as in:
@@ -337,7 +340,7 @@ final class ClientCommand {
     }
 
     /** Two agents cannot listen at one address; a retired client's is free. */
-    private static void requireOtherAddresses(ClientResource added, ResourceView stored) {
+    private static void requireDistinctAddresses(ClientResource added, ResourceView stored) {
         ClientResource other = ClientResource.of(stored.toResource());
         Set<Endpoint> taken = new LinkedHashSet<>(addresses(other));
         taken.retainAll(addresses(added));
@@ -359,22 +362,22 @@ final class ClientCommand {
         return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
     }
 
-    static ResourceView named(ClusterClient cluster, Resource.Type type, String name) {
+    static ResourceView requireResource(ClusterClient cluster, Resource.Type type, String name) {
         return cluster.read(api -> api.resources(type.word())).stream()
                 .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                 .findFirst()
-                .orElseThrow(() -> missing(type, name));
+                .orElseThrow(() -> notFound(type, name));
     }
 
     /** Whether a client was revoked, and none of its agents has joined since. */
     static boolean isRevoked(ClusterClient cluster, Resource client) {
-        return RevokeSupport.known(cluster)
+        return RevokeSupport.fetchRevocations(cluster)
                 .until(PeerIdentity.AGENT + "/" + client.id())
                 .filter(until -> AgentPublicKey.areEnded(client, until))
                 .isPresent();
     }
 
-    private static CliException missing(Resource.Type type, String name) {
+    private static CliException notFound(Resource.Type type, String name) {
         return new CliException(
                 ExitCode.FAILED,
                 "There is no " + type.word() + " " + name + ".",
@@ -425,17 +428,17 @@ final class ClientCommand {
                 names = "--folder",
                 description =
                         "Write the folders of all its agents here, instead of printing join commands.")
-        private boolean folder;
+        private boolean writeFolders;
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Returns the single site that the options select; empty for both. */
-        private Optional<Site> only(ClusterClient cluster, Resource client) {
+        private Optional<Site> selectedSite(ClusterClient cluster, Resource client) {
             if (site == null && drAddress == null) {
                 return Optional.empty();
             }
             Site one = site == null ? Site.DR : Site.ofWord(site);
-            if (folder || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
+            if (writeFolders || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "These options cannot be combined.",
@@ -458,20 +461,21 @@ final class ClientCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            ResourceView read = named(cluster, Resource.Type.CLIENT, name);
+            ResourceView read = requireResource(cluster, Resource.Type.CLIENT, name);
             if (drAddress != null) {
                 read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
             }
             Resource client = read.toResource();
 
-            Optional<Site> only = only(cluster, client);
+            Optional<Site> only = selectedSite(cluster, client);
             ClientKeys keys =
-                    AgentEnroller.byPassphrase(cluster, client, passphraseFile, only.isEmpty());
-            if (!folder) {
+                    AgentEnroller.keysFromPassphrase(
+                            cluster, client, passphraseFile, only.isEmpty());
+            if (!writeFolders) {
                 Saved<InvitationIssuer.Agents> invited =
                         new InvitationIssuer(cluster, validity)
-                                .agents(read, keys, only.map(List::of).orElse(BOTH));
-                output.saved(
+                                .inviteAgents(read, keys, only.map(List::of).orElse(BOTH_SITES));
+                output.printSaved(
                         invited,
                         invited.result().text()
                                 + (invited.result().join().size() > 1
@@ -480,13 +484,13 @@ final class ClientCommand {
                 return ExitCode.DONE;
             }
             AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, read, keys);
-            output.saved(
+            output.printSaved(
                     enrolled.stored()
                             .with(enrolled.folders().stream().map(Path::toString).toList()),
                     "Client "
                             + client.name()
                             + " is re-enrolled. "
-                            + AgentEnroller.start(enrolled.folders()));
+                            + AgentEnroller.startInstructions(enrolled.folders()));
             return ExitCode.DONE;
         }
     }
@@ -506,8 +510,8 @@ final class ClientCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView client = named(cluster, Resource.Type.CLIENT, name);
-            return RevokeSupport.revoke(
+            ResourceView client = requireResource(cluster, Resource.Type.CLIENT, name);
+            return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
                     confirmation,
@@ -536,10 +540,10 @@ final class ClientCommand {
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                             .findFirst()
-                            .orElseThrow(() -> missing(Resource.Type.CLIENT, name));
+                            .orElseThrow(() -> notFound(Resource.Type.CLIENT, name));
             ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
-            output.saved(
+            output.printSaved(
                     stored,
                     "Client "
                             + old.name()
@@ -601,7 +605,7 @@ final class ClientCommand {
     }
 
     /** Formats the RPO target and the current exposure: {@code 3h, now 25 m}. */
-    static String rpo(ClientView.Rpo rpo) {
+    static String formatRpo(ClientView.Rpo rpo) {
         return rpo.target()
                 + (rpo.held() ? ", now " : " MISSED, now ")
                 + CliFormat.seconds(rpo.seconds())
@@ -609,7 +613,7 @@ final class ClientCommand {
     }
 
     /** Formats the RTO target and the measured restore time: {@code 1h, takes 12 m}. */
-    static String rto(ClientView.Rto rto) {
+    static String formatRto(ClientView.Rto rto) {
         return rto.target()
                 + (rto.seconds() == null
                         ? ", not measured"
@@ -627,7 +631,7 @@ final class ClientCommand {
         int run(ClusterClient cluster, CommandOutput output) {
             List<ClientView> all = cluster.read(api -> api.clients());
             if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
-                output.result(all, table(all));
+                output.result(all, formatTable(all));
                 return ExitCode.DONE;
             }
             Map<UUID, ClientView> backups = new HashMap<>();
@@ -638,20 +642,22 @@ final class ClientCommand {
                             .toList();
             output.result(
                     clients,
-                    output.isJson() ? "" : table(clients.stream().map(Listed::view).toList()));
+                    output.isJson()
+                            ? ""
+                            : formatTable(clients.stream().map(Listed::view).toList()));
             return ExitCode.DONE;
         }
 
         private static String rpoCell(ClientView client) {
             String cell =
                     Stream.concat(
-                                    Stream.ofNullable(client.rpo()).map(ClientCommand::rpo),
+                                    Stream.ofNullable(client.rpo()).map(ClientCommand::formatRpo),
                                     client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
                             .collect(Collectors.joining("; "));
             return cell.isEmpty() ? "-" : cell;
         }
 
-        private static String table(List<ClientView> clients) {
+        private static String formatTable(List<ClientView> clients) {
             CliFormat.Table table =
                     new CliFormat.Table(
                             "CLIENT",
@@ -672,7 +678,7 @@ final class ClientCommand {
                         listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),
                         listed.nextBackup() == null ? "none" : CliFormat.time(listed.nextBackup()),
                         rpoCell(listed),
-                        listed.rto() == null ? "-" : rto(listed.rto()),
+                        listed.rto() == null ? "-" : formatRto(listed.rto()),
                         client.group(),
                         client.sources(),
                         listed.connected() == null ? client.address() : listed.roamingWords(),

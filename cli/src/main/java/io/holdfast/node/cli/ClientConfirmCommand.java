@@ -66,7 +66,7 @@ final class ClientConfirmCommand extends ApiCommand {
                         reason);
         Saved<LifetimeApi.Confirmation> saved = cluster.write(api -> api.confirm(request));
         List<String> changed = Objects.requireNonNullElse(saved.result().sources(), List.of());
-        output.saved(saved, describe(saved.result().client(), changed));
+        output.printSaved(saved, describe(saved.result().client(), changed));
         if (changed.isEmpty() || noBackup) {
             return ExitCode.DONE;
         }
@@ -77,7 +77,7 @@ final class ClientConfirmCommand extends ApiCommand {
                         id,
                         api -> api.startBackup(new Requests.Backup(name, null, "incremental", id)));
         JobView ended = JobCommandSupport.await(cluster, started, output);
-        JobCommandSupport.show(ended).lines().forEach(output::note);
+        JobCommandSupport.formatDetails(ended).lines().forEach(output::note);
         return JobCommandSupport.exitCode(ended);
     }
 

@@ -44,10 +44,10 @@ import org.jspecify.annotations.Nullable;
  * since a token can be shown only once. Existing clients are skipped, so it can be rerun. Single use.
  */
 final class ClientImport {
-    private static final int BATCH = 100;
+    private static final int BATCH_SIZE = 100;
 
     /** Certificates are requested concurrently because each waits for a disk write to the audit log. */
-    private static final int AT_ONCE = 8;
+    private static final int MAX_CONCURRENT_REQUESTS = 8;
 
     /**
      * The options of the command.
@@ -80,99 +80,99 @@ final class ClientImport {
 
     private final ClusterClient cluster;
     private final CommandOutput output;
-    private final Options wishes;
-    private final Done done =
+    private final Options options;
+    private final Done result =
             new Done(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-    private final Map<String, DomainEnrolmentKey> shares = new HashMap<>();
+    private final Map<String, DomainEnrolmentKey> enrolmentKeys = new HashMap<>();
     private final SecureRandom random = new SecureRandom();
 
-    ClientImport(ClusterClient cluster, CommandOutput output, Options wishes) {
+    ClientImport(ClusterClient cluster, CommandOutput output, Options options) {
         this.cluster = cluster;
         this.output = output;
-        this.wishes = wishes;
+        this.options = options;
     }
 
     int run(Path file) throws IOException, ConfigException {
         List<ResourceYamlFile.Entry> rows =
                 ClientCsvFile.parse(file.toString(), read(file), output::note);
         new ResourceYamlFile(rows).warnings(file.toString()).forEach(output::note);
-        List<ResourceView> record = cluster.read(api -> api.resources(null));
-        List<ResourceView> clients = fresh(file, rows, record);
+        List<ResourceView> resources = cluster.read(api -> api.resources(null));
+        List<ResourceView> clients = findNewClients(file, rows, resources);
         if (clients.isEmpty()) {
             output.result(
-                    wishes.dryRun() ? new Planned(List.of(), done.existing()) : done,
+                    options.dryRun() ? new Planned(List.of(), result.existing()) : result,
                     (rows.size() == 1
                                     ? "Its client is"
                                     : "All " + CliFormat.count(rows.size()) + " clients are")
                             + " already present; nothing was changed.");
             return ExitCode.DONE;
         }
-        for (List<ResourceView> some : batches(clients, Requests.MOST_CHANGES / 10)) {
-            ChangeImpactPrinter costs =
-                    ChangeImpactPrinter.of(cluster, new Requests.Changes(some, List.of()));
-            if (!costs.forecast().refused().isEmpty()) {
+        for (List<ResourceView> batch : batches(clients, Requests.MOST_CHANGES / 10)) {
+            ChangeImpactPrinter impact =
+                    ChangeImpactPrinter.of(cluster, new Requests.Changes(batch, List.of()));
+            if (!impact.forecast().refused().isEmpty()) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        costs.refusals().strip(),
+                        impact.formatRefusals().strip(),
                         "No client was added. Correct that first.");
             }
-            if (!costs.text().isEmpty()) {
-                output.note(costs.text().strip());
+            if (!impact.formatWarnings().isEmpty()) {
+                output.note(impact.formatWarnings().strip());
             }
         }
-        if (wishes.dryRun()) {
+        if (options.dryRun()) {
             List<String> names = clients.stream().map(ResourceView::name).toList();
             output.result(
-                    new Planned(names, done.existing()),
+                    new Planned(names, result.existing()),
                     names.stream()
                                     .map(name -> "+ client " + name + "\n")
                                     .collect(Collectors.joining())
                             + Counts.of(names.size(), "client")
                             + " would be added; "
-                            + CliFormat.count(done.existing().size())
+                            + CliFormat.count(result.existing().size())
                             + " already present. Nothing was changed.");
             return ExitCode.DONE;
         }
-        openShares(clients, record);
+        loadEnrolmentKeys(clients, resources);
         boolean invites =
-                wishes.invite()
+                options.invite()
                         || rows.stream()
                                 .anyMatch(row ->
                                         Endpoint.parse(
-                                                        given(row)
+                                                        fieldsWithDefaults(row)
                                                                 .getOrDefault(
                                                                         "address", row.name()))
                                                 .port()
                                                 .isEmpty());
         Saved<?> saved =
-                write(
+                addInBatches(
                         clients,
                         invites
-                                ? Optional.of(new InvitationIssuer(cluster, wishes.validity()))
+                                ? Optional.of(new InvitationIssuer(cluster, options.validity()))
                                 : Optional.empty());
-        String sums =
-                added()
-                        + (done.existing().isEmpty()
+        String summary =
+                describeAdded()
+                        + (result.existing().isEmpty()
                                 ? ". "
                                 : ", and "
-                                        + CliFormat.count(done.existing().size())
-                                        + (done.existing().size() == 1
+                                        + CliFormat.count(result.existing().size())
+                                        + (result.existing().size() == 1
                                                 ? " that already existed is unchanged. "
                                                 : " that already existed are unchanged. "))
                         + (invites
                                 ? "Each join command is a secret, and works once, until "
-                                        + done.join().getFirst().until()
+                                        + result.join().getFirst().until()
                                         + ".\n"
                                 : "Start each agent on its machine: holdfast agent --config FOLDER/agent.json\n");
-        output.note(sums + output.line(saved).strip());
+        output.note(summary + output.protectionLine(saved).strip());
         if (output.isJson()) {
-            output.saved(saved.with(done), "");
+            output.printSaved(saved.with(result), "");
         }
         return ExitCode.DONE;
     }
 
-    private String added() {
-        int added = done.added().size();
+    private String describeAdded() {
+        int added = result.added().size();
         return Counts.of(added, "client") + (added == 1 ? " is added" : " are added");
     }
 
@@ -182,8 +182,8 @@ final class ClientImport {
         return TextFiles.decode(bytes);
     }
 
-    private Map<String, String> given(ResourceYamlFile.Entry row) {
-        Map<String, String> given = new HashMap<>(wishes.defaults());
+    private Map<String, String> fieldsWithDefaults(ResourceYamlFile.Entry row) {
+        Map<String, String> given = new HashMap<>(options.defaults());
         given.putAll(row.words());
         return given;
     }
@@ -193,21 +193,21 @@ final class ClientImport {
      *
      * @throws ConfigException listing every invalid line
      */
-    private List<ResourceView> fresh(
-            Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> record)
+    private List<ResourceView> findNewClients(
+            Path file, List<ResourceYamlFile.Entry> rows, List<ResourceView> resources)
             throws ConfigException {
-        Set<String> there =
-                record.stream()
+        Set<String> existingNames =
+                resources.stream()
                         .filter(r -> r.type().equals(Resource.Type.CLIENT.word()))
                         .map(ResourceView::name)
                         .collect(Collectors.toSet());
         List<ResourceYamlFile.Entry> entries = new ArrayList<>();
         for (ResourceYamlFile.Entry row : rows) {
-            if (there.contains(row.name())) {
-                done.existing().add(row.name());
+            if (existingNames.contains(row.name())) {
+                result.existing().add(row.name());
             } else {
                 Map<String, String> words =
-                        ClientCommand.completed(given(row), row.name(), cluster);
+                        ClientCommand.withDefaults(fieldsWithDefaults(row), row.name(), cluster);
                 entries.add(
                         new ResourceYamlFile.Entry(
                                 EditableResourceType.CLIENT, row.name(), words, "", row.line()));
@@ -216,7 +216,7 @@ final class ClientImport {
         return ApplyPlan.of(
                         file.toString(),
                         new ResourceYamlFile(entries),
-                        record,
+                        resources,
                         false,
                         JobCommandSupport::newId)
                 .changes()
@@ -226,75 +226,77 @@ final class ClientImport {
     }
 
     /** Loads each dedup domain's enrolment key only once, since that may prompt for the passphrase and takes a second. */
-    private void openShares(List<ResourceView> clients, List<ResourceView> record)
+    private void loadEnrolmentKeys(List<ResourceView> clients, List<ResourceView> resources)
             throws IOException {
         Set<String> used =
                 clients.stream()
                         .map(client -> ClientResource.of(client.toResource()).domainKey())
                         .collect(Collectors.toSet());
-        for (ResourceView key : record) {
+        for (ResourceView key : resources) {
             if (key.type().equals(Resource.Type.DOMAIN_KEY.word()) && used.contains(key.name())) {
-                shares.put(
+                enrolmentKeys.put(
                         key.name(),
-                        AgentEnroller.share(cluster, key.toResource(), wishes.passphraseFile()));
+                        AgentEnroller.enrolmentKey(
+                                cluster, key.toResource(), options.passphraseFile()));
             }
         }
     }
 
-    private ClientKeys keys(ResourceView client) {
+    private ClientKeys generateKeys(ResourceView client) {
         return Objects.requireNonNull(
-                        shares.get(ClientResource.of(client.toResource()).domainKey()))
+                        enrolmentKeys.get(ClientResource.of(client.toResource()).domainKey()))
                 .newClient(client.id(), random);
     }
 
     /** Runs in parallel, since key generation is most of the work. */
-    private Map<UUID, ClientKeys> keys(List<ResourceView> clients) {
-        return clients.parallelStream().collect(Collectors.toMap(ResourceView::id, this::keys));
+    private Map<UUID, ClientKeys> generateKeys(List<ResourceView> clients) {
+        return clients.parallelStream()
+                .collect(Collectors.toMap(ResourceView::id, this::generateKeys));
     }
 
-    private Saved<?> write(List<ResourceView> clients, Optional<InvitationIssuer> inviting)
+    private Saved<?> addInBatches(List<ResourceView> clients, Optional<InvitationIssuer> issuer)
             throws IOException {
         Saved<?> saved = null;
         try (CommandOutput.Progress progress = output.progress()) {
-            for (List<ResourceView> some : batches(clients, BATCH)) {
+            for (List<ResourceView> batch : batches(clients, BATCH_SIZE)) {
                 progress.show(
                         "Added "
-                                + CliFormat.count(done.added().size())
+                                + CliFormat.count(result.added().size())
                                 + " of "
                                 + Counts.of(clients.size(), "client"));
                 try {
                     saved =
-                            inviting.isPresent()
-                                    ? invite(inviting.get(), some, progress)
-                                    : enrol(some, progress);
+                            issuer.isPresent()
+                                    ? invite(issuer.get(), batch, progress)
+                                    : enrol(batch, progress);
                 } catch (ApiException | IOException | CliException e) {
                     progress.note(
-                            added()
+                            describeAdded()
                                     + ". Repeat this for the others. Any from "
-                                    + some.getFirst().name()
+                                    + batch.getFirst().name()
                                     + " to "
-                                    + some.getLast().name()
+                                    + batch.getLast().name()
                                     + " that are then reported as existing need: holdfast client enrol NAME");
-                    if (output.isJson() && !done.added().isEmpty()) {
-                        output.result(done, "");
+                    if (output.isJson() && !result.added().isEmpty()) {
+                        output.result(result, "");
                     }
                     throw e;
                 }
-                some.forEach(client -> done.added().add(client.name()));
+                batch.forEach(client -> result.added().add(client.name()));
             }
         }
         return Objects.requireNonNull(saved);
     }
 
     private Saved<?> invite(
-            InvitationIssuer inviting, List<ResourceView> clients, CommandOutput.Progress progress)
+            InvitationIssuer issuer, List<ResourceView> clients, CommandOutput.Progress progress)
             throws IOException {
         List<ResourceView> writes = new ArrayList<>();
         List<JoinShellSnippet> lines = new ArrayList<>();
-        Map<UUID, ClientKeys> keys = keys(clients);
+        Map<UUID, ClientKeys> keys = generateKeys(clients);
         for (ResourceView client : clients) {
             InvitationIssuer.Draft draft =
-                    inviting.draft(
+                    issuer.draft(
                             client,
                             Objects.requireNonNull(keys.get(client.id())),
                             List.of(Site.LOCAL, Site.DR));
@@ -302,11 +304,11 @@ final class ClientImport {
             lines.addAll(draft.lines());
         }
         Saved<?> saved = cluster.write(api -> api.change(new Requests.Changes(writes, List.of())));
-        print(
+        printCsv(
                 progress,
                 "invitation,line",
                 lines.stream().map(line -> line.invitation() + "," + quoted(line.line())));
-        done.join().addAll(lines);
+        result.join().addAll(lines);
         return saved;
     }
 
@@ -315,12 +317,12 @@ final class ClientImport {
         AgentFolderCreator enrolment =
                 new AgentFolderCreator(
                         Objects.requireNonNullElse(
-                                wishes.clusterDir(), cluster.context().clusterDir()),
+                                options.clusterDir(), cluster.context().clusterDir()),
                         cluster.identity().root(),
                         random);
         Instant now = InstantSource.system().instant();
         List<AgentFolderCreator.Agents> all = new ArrayList<>();
-        Map<UUID, ClientKeys> keys = keys(clients);
+        Map<UUID, ClientKeys> keys = generateKeys(clients);
         List<ResourceView> writes = new ArrayList<>();
         Saved<?> saved;
         try {
@@ -329,7 +331,7 @@ final class ClientImport {
                         enrolment.begin(
                                 client.id(),
                                 ClientResource.of(client.toResource()),
-                                AgentEnroller.dialIns(cluster)));
+                                AgentEnroller.dialInEndpoints(cluster)));
                 all.getLast().seal(Objects.requireNonNull(keys.get(client.id())));
                 writes.add(ResourceView.of(all.getLast().recorded(client.toResource(), now), 0));
             }
@@ -346,7 +348,9 @@ final class ClientImport {
         List<String> chains =
                 cluster.poll(api ->
                         wanted.stream()
-                                .gather(Gatherers.mapConcurrent(AT_ONCE, api::certifyAgent))
+                                .gather(
+                                        Gatherers.mapConcurrent(
+                                                MAX_CONCURRENT_REQUESTS, api::certifyAgent))
                                 .toList());
         for (AgentFolderCreator.Agents agents : all) {
             agents.certify((id, site) ->
@@ -360,20 +364,20 @@ final class ClientImport {
                         .flatMap(agents -> agents.folders().stream())
                         .map(Path::toString)
                         .toList();
-        print(progress, "folder", folders.stream().map(ClientImport::quoted));
-        done.agents().addAll(folders);
+        printCsv(progress, "folder", folders.stream().map(ClientImport::quoted));
+        result.agents().addAll(folders);
         return saved;
     }
 
     /** Prints CSV rows, preceded by the header in the first batch. */
-    private void print(CommandOutput.Progress progress, String head, Stream<String> rows) {
+    private void printCsv(CommandOutput.Progress progress, String header, Stream<String> rows) {
         if (!output.isJson()) {
             progress.close();
             output.result(
-                    done,
+                    result,
                     rows.collect(
                             Collectors.joining(
-                                    "\n", done.added().isEmpty() ? head + "\n" : "", "\n")));
+                                    "\n", result.added().isEmpty() ? header + "\n" : "", "\n")));
         }
     }
 

@@ -25,7 +25,7 @@ final class ClientRenameCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         ClientCommand.requireValidName(newName);
-        ResourceView old = ClientCommand.named(cluster, Resource.Type.CLIENT, name);
+        ResourceView old = ClientCommand.requireResource(cluster, Resource.Type.CLIENT, name);
         if (old.name().equals(newName)) {
             output.result(old, "Nothing to change: client " + newName + ".");
             return ExitCode.DONE;
@@ -42,7 +42,7 @@ final class ClientRenameCommand extends ApiCommand {
                         old.catalog(),
                         old.optional());
         Saved<ResourceView> saved = cluster.write(api -> api.putResource(renamed));
-        output.saved(
+        output.printSaved(
                 saved,
                 "Client %s is now %s, with all its backups. Change the name in your scripts and configuration files too."
                         .formatted(old.name(), newName));

@@ -33,12 +33,13 @@ final class ClusterBackups implements BackupSource {
     }
 
     @Override
-    public List<PieceView> of(@Nullable String client) {
-        return PagedPieceFetcher.of(
+    public List<PieceView> listBackups(@Nullable String client) {
+        return PagedPieceFetcher.stream(
                         client,
                         filter ->
-                                cluster.read(
-                                        api -> PagedPieceFetcher.known(api, filter, cluster::note)))
+                                cluster.read(api ->
+                                        PagedPieceFetcher.fetchAvailable(
+                                                api, filter, cluster::note)))
                 .filter(BackupSelection::exists)
                 .toList();
     }

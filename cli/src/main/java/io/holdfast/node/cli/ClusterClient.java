@@ -50,65 +50,67 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterClient implements AutoCloseable {
     /** Shown when a node other than the leader has listed the backups. */
-    private static final String BEHIND =
+    private static final String STALE_LIST_NOTICE =
             "The active site has not answered this: there may be newer backups. See: holdfast status";
 
     /** How long to wait for slower nodes once a writable node has answered. */
-    private static final Duration GRACE = Duration.ofMillis(400);
+    private static final Duration LEADER_GRACE = Duration.ofMillis(400);
 
     /** How long to wait for slower nodes once a read-only node has answered. Longer, since the active site may just be busy. */
     private static final Duration STANDBY_GRACE = Duration.ofMillis(1_500);
 
     /** Within this time, connecting to a node that is down has been refused or has timed out. */
-    private static final Duration USUAL = Duration.ofSeconds(4);
+    private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(4);
 
     /** How long to wait for a node that accepted the connection, if no other node answers. */
-    private static final Duration BUSY = Duration.ofSeconds(30);
+    private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(30);
 
     /** How long {@link #poll} uses the known leader without checking the other nodes. */
-    private static final Duration TRUSTED = Duration.ofSeconds(3);
+    private static final Duration LEADER_CACHE_TTL = Duration.ofSeconds(3);
 
-    private static final int PROBE_MILLIS = 1_000;
+    private static final int PROBE_TIMEOUT_MILLIS = 1_000;
 
     /** How long to wait for a site that is changing roles. An election and its confirmation take seconds. */
-    private static final Duration SETTLING = Duration.ofSeconds(20);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final long PAUSE_MILLIS = 500;
+    private static final long RETRY_DELAY_MILLIS = 500;
 
     /** Roles that are normally transient; none of them accepts writes. */
-    private static final Set<String> PASSING =
+    private static final Set<String> TRANSIENT_ROLES =
             Stream.of(SiteRole.BOOT, SiteRole.AWAIT_CONFIRM, SiteRole.SEALING, SiteRole.PROMOTING)
                     .map(SiteRole::name)
                     .collect(Collectors.toUnmodifiableSet());
 
-    private static final String STANDBY = "STANDBY";
-    private static final String HANGS =
+    private static final String STANDBY_ROLE = "STANDBY";
+    private static final String HUNG_MESSAGE =
             ": accepts connections but has not answered for "
-                    + BUSY.toSeconds()
+                    + BUSY_TIMEOUT.toSeconds()
                     + " s: overloaded or hung.";
-    private static final String NEXT_WHEN_IT_HANGS =
+    private static final String HUNG_ADVICE =
             "Try again; check that node's log, and restart it if it hangs.";
 
     private OperatorContext context;
     private final TlsMaterial tls;
-    private final HttpClient pool;
-    private final long answerBytes =
-            InServerCommandRunner.isCurrent() ? InServerCommandRunner.ANSWER_BYTES : Long.MAX_VALUE;
-    private final Consumer<String> notes;
+    private final HttpClient httpClient;
+    private final long maxResponseBytes =
+            InServerCommandRunner.isInServer()
+                    ? InServerCommandRunner.MAX_RESPONSE_BYTES
+                    : Long.MAX_VALUE;
+    private final Consumer<String> notices;
 
     /** The writable node found by the last health check, at {@link #lastCheckNanos}. */
     private @Nullable NodeHealth leader;
 
-    private long lookedNanos;
+    private long lastCheckNanos;
 
     /** The site layout from the last health check. */
     private SitesView sites = new SitesView(1, List.of());
 
-    ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notes) {
-        this.notes = notes;
+    ClusterClient(OperatorContext context, TlsMaterial tls, Consumer<String> notices) {
+        this.notices = notices;
         this.context = context;
         this.tls = tls;
-        this.pool = TlsIdentity.pool(tls);
+        this.httpClient = TlsIdentity.pool(tls);
     }
 
     /**
@@ -117,7 +119,8 @@ final class ClusterClient implements AutoCloseable {
      * @param notices receives messages for the user, such as what is being waited for
      * @throws CliException if the certificate has expired, or belongs to an agent or a storage service
      */
-    static ClusterClient open(OperatorContext context, Consumer<String> notes) throws IOException {
+    static ClusterClient open(OperatorContext context, Consumer<String> notices)
+            throws IOException {
         TlsMaterial tls = TlsMaterial.load(context.identity());
         if (Set.of(PeerIdentity.AGENT, PeerIdentity.STORAGE).contains(tls.identity().role())) {
             // A node would close the connection without explanation, and raise an alarm.
@@ -141,12 +144,12 @@ final class ClusterClient implements AutoCloseable {
                             + ".",
                     "Renew it with the passphrase: holdfast certificates renew.");
         }
-        return new ClusterClient(context, tls, notes);
+        return new ClusterClient(context, tls, notices);
     }
 
     /** Prints a notice for the user, apart from the result. */
     void note(String line) {
-        notes.accept(line);
+        notices.accept(line);
     }
 
     OperatorContext context() {
@@ -165,7 +168,7 @@ final class ClusterClient implements AutoCloseable {
      * @param timedOut whether the node neither answered nor refused the connection
      */
     record NodeHealth(
-            OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean silent) {
+            OperatorContext.Node node, NodeApi api, @Nullable HealthView health, boolean timedOut) {
         boolean answered() {
             return health != null;
         }
@@ -187,51 +190,51 @@ final class ClusterClient implements AutoCloseable {
      * Checks the nodes' health in parallel, and returns them best first, unreachable last. If none answers, keeps waiting for
      * those that accepted the connection, since they may only be busy.
      */
-    List<NodeHealth> look(List<OperatorContext.Node> nodes) {
+    List<NodeHealth> rankByHealth(List<OperatorContext.Node> nodes) {
         boolean all = nodes.equals(context.nodes());
-        List<NodeHealth> seen = health(nodes, false);
+        List<NodeHealth> seen = checkHealth(nodes, false);
         // A standby may have just reported new nodes, among them the leader.
         return all && leader == null && !nodes.equals(context.nodes())
-                ? health(context.nodes(), false)
+                ? checkHealth(context.nodes(), false)
                 : seen;
     }
 
     /** Like {@link #rankByHealth}, but waits for busy nodes even if others have answered. */
     List<NodeHealth> healthOfAll(List<OperatorContext.Node> nodes) {
-        return health(nodes, true);
+        return checkHealth(nodes, true);
     }
 
-    private List<NodeHealth> health(List<OperatorContext.Node> nodes, boolean needsAll) {
+    private List<NodeHealth> checkHealth(List<OperatorContext.Node> nodes, boolean needsAll) {
         List<NodeHealth> seen = new ArrayList<>();
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
             ExecutorCompletionService<NodeHealth> answers =
-                    new ExecutorCompletionService<>(threads);
+                    new ExecutorCompletionService<>(executor);
             List<Future<NodeHealth>> asked = new ArrayList<>();
             for (OperatorContext.Node node : nodes) {
-                asked.add(answers.submit(() -> ask(node)));
+                asked.add(answers.submit(() -> fetchHealth(node)));
             }
             long began = System.nanoTime();
-            long deadline = began + USUAL.toNanos();
+            long deadline = began + HEALTH_TIMEOUT.toNanos();
             while (seen.size() < nodes.size()) {
                 Future<NodeHealth> answer =
                         answers.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
                 if (answer == null) {
-                    if (deadline - began > USUAL.toNanos()
+                    if (deadline - began > HEALTH_TIMEOUT.toNanos()
                             || !needsAll && seen.stream().anyMatch(NodeHealth::answered)) {
                         break;
                     }
-                    notes.accept(
-                            names(silent(nodes, seen))
+                    notices.accept(
+                            formatNodes(timedOutNodes(nodes, seen))
                                     + ": accepts connections but has not answered for "
-                                    + USUAL.toSeconds()
+                                    + HEALTH_TIMEOUT.toSeconds()
                                     + " s: busy. Waiting (Ctrl-C to cancel).");
-                    deadline = began + BUSY.toNanos();
+                    deadline = began + BUSY_TIMEOUT.toNanos();
                     continue;
                 }
                 NodeHealth one = answer.get();
                 seen.add(one);
                 if (one.answered() && !needsAll) {
-                    Duration grace = one.writable() ? GRACE : STANDBY_GRACE;
+                    Duration grace = one.writable() ? LEADER_GRACE : STANDBY_GRACE;
                     deadline = Math.min(deadline, System.nanoTime() + grace.toNanos());
                 }
             }
@@ -241,7 +244,7 @@ final class ClusterClient implements AutoCloseable {
         } catch (ExecutionException e) {
             throw new IllegalStateException("asking for health never fails", e);
         }
-        seen.addAll(silent(nodes, seen));
+        seen.addAll(timedOutNodes(nodes, seen));
         seen.sort(
                 Comparator.comparing(NodeHealth::answered)
                         .thenComparingLong(NodeHealth::epoch)
@@ -249,38 +252,39 @@ final class ClusterClient implements AutoCloseable {
                         .reversed());
         seen.stream()
                 .limit(1)
-                .filter(s -> s.writable() || isAhead(s))
+                .filter(s -> s.writable() || knowsNewerNodes(s))
                 .map(NodeHealth::health)
                 .filter(Objects::nonNull)
                 .map(HealthView::sites)
                 .filter(Objects::nonNull)
-                .forEach(this::learn);
+                .forEach(this::updateSites);
         leader = seen.stream().limit(1).filter(NodeHealth::writable).findFirst().orElse(null);
-        lookedNanos = System.nanoTime();
+        lastCheckNanos = System.nanoTime();
         if (leader != null) {
-            OperatorKeyringFiles.follow(context, leader, notes);
+            OperatorKeyringFiles.syncWithLeader(context, leader, notices);
         }
         return seen;
     }
 
     /** Whether a non-leader knows more nodes or newer addresses than the context. The leader may be among them. */
-    private boolean isAhead(NodeHealth node) {
+    private boolean knowsNewerNodes(NodeHealth node) {
         HealthView health = node.health();
-        SitesView said = health == null ? null : health.sites();
-        return said != null
+        SitesView reported = health == null ? null : health.sites();
+        return reported != null
                 && context.nodes().stream()
                         .map(n ->
-                                new OperatorContext.Node(n.id(), n.site(), said.current(n.rest())))
-                        .allMatch(context.with(said).nodes()::contains);
+                                new OperatorContext.Node(
+                                        n.id(), n.site(), reported.current(n.rest())))
+                        .allMatch(context.with(reported).nodes()::contains);
     }
 
     /** Returns the current address of a storage service or catalog whose node may have moved, as of the last call. */
-    Endpoint current(Endpoint service) {
+    Endpoint currentAddress(Endpoint service) {
         return sites.current(service);
     }
 
     /** Saves the node list in the context, so that DR can be found once the local site is lost. */
-    void learn(SitesView sites) {
+    void updateSites(SitesView sites) {
         this.sites = sites;
         OperatorContext now = context.with(sites);
         if (now.equals(context) || now.nodes().isEmpty()) {
@@ -290,7 +294,7 @@ final class ClusterClient implements AutoCloseable {
         try {
             now.save();
         } catch (IOException e) {
-            notes.accept(
+            notices.accept(
                     "The cluster's sites have changed, and "
                             + now.file()
                             + " cannot be written ("
@@ -300,7 +304,8 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /** Returns a timed-out entry for each node that has no result yet. */
-    private List<NodeHealth> silent(List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
+    private List<NodeHealth> timedOutNodes(
+            List<OperatorContext.Node> nodes, List<NodeHealth> seen) {
         return nodes.stream()
                 .filter(n -> seen.stream().noneMatch(s -> s.node().equals(n)))
                 .map(n -> new NodeHealth(n, client(n).api(), null, true))
@@ -308,18 +313,19 @@ final class ClusterClient implements AutoCloseable {
     }
 
     private RestClient client(OperatorContext.Node node) {
-        return RestClient.of(pool, new TlsIdentity(tls), node.rest()).reading(answerBytes);
+        return RestClient.of(httpClient, new TlsIdentity(tls), node.rest())
+                .reading(maxResponseBytes);
     }
 
-    private NodeHealth ask(OperatorContext.Node node) {
+    private NodeHealth fetchHealth(OperatorContext.Node node) {
         RestClient client = client(node);
         NodeApi api = client.api();
         while (true) {
             try {
-                return new NodeHealth(node, api, client.health(BUSY), false);
+                return new NodeHealth(node, api, client.health(BUSY_TIMEOUT), false);
             } catch (ApiException e) {
                 if (!(e.getCause() instanceof HttpConnectTimeoutException)
-                        || !takesConnections(node)) {
+                        || !acceptsConnections(node)) {
                     return new NodeHealth(node, api, null, false);
                 }
                 // The node was too busy for the TLS handshake. Retry until the caller interrupts.
@@ -327,10 +333,10 @@ final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private static boolean takesConnections(OperatorContext.Node node) {
+    private static boolean acceptsConnections(OperatorContext.Node node) {
         URI at = URI.create("https://" + node.rest());
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(at.getHost(), at.getPort()), PROBE_MILLIS);
+            socket.connect(new InetSocketAddress(at.getHost(), at.getPort()), PROBE_TIMEOUT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;
@@ -339,13 +345,13 @@ final class ClusterClient implements AutoCloseable {
 
     /** Tries each node in turn until one responds. A permanent refusal is not retried. */
     <T> T read(Function<NodeApi, T> call) {
-        return whenSettled(call, _ -> false);
+        return callWithRetry(call, _ -> false);
     }
 
     /** Like {@link #read}, but cheaper for repeated calls. The answer may come from a node that lost leadership seconds ago. */
     <T> T poll(Function<NodeApi, T> call) {
         NodeHealth known = leader;
-        if (known != null && System.nanoTime() - lookedNanos < TRUSTED.toNanos()) {
+        if (known != null && System.nanoTime() - lastCheckNanos < LEADER_CACHE_TTL.toNanos()) {
             try {
                 return call.apply(known.api());
             } catch (ApiException e) {
@@ -360,21 +366,21 @@ final class ClusterClient implements AutoCloseable {
      *
      * @param awaitLeader whether to wait for a leader as long as a write would
      */
-    <T> T readNewest(boolean patient, Function<NodeApi, T> call) {
-        List<NodeHealth> nodes = look(context.nodes());
+    <T> T readNewest(boolean awaitLeader, Function<NodeApi, T> call) {
+        List<NodeHealth> nodes = rankByHealth(context.nodes());
         long began = System.nanoTime();
-        while (patient
+        while (awaitLeader
                 && !nodes.getFirst().writable()
-                && mayLeadSoon(nodes)
-                && System.nanoTime() - began < SETTLING.toNanos()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
-            nodes = look(context.nodes());
+                && isLeaderExpected(nodes)
+                && System.nanoTime() - began < ELECTION_TIMEOUT.toNanos()) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
+            nodes = rankByHealth(context.nodes());
         }
         if (nodes.getFirst().writable()) {
             return call.apply(nodes.getFirst().api());
         }
-        T answer = inTurn(nodes, call);
-        notes.accept(BEHIND);
+        T answer = tryEachNode(nodes, call);
+        notices.accept(STALE_LIST_NOTICE);
         return answer;
     }
 
@@ -383,36 +389,36 @@ final class ClusterClient implements AutoCloseable {
      * might apply the write twice. Retries for a while if the site is changing roles, since nothing was applied then.
      */
     <T> T write(Function<NodeApi, T> call) {
-        return whenSettled(call, ClusterClient::isPassing);
+        return callWithRetry(call, ClusterClient::isTransientRefusal);
     }
 
     /** Retries a call for a while if the cluster is starting or is electing a leader. */
-    private <T> T whenSettled(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
+    private <T> T callWithRetry(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
         long began = System.nanoTime();
-        for (boolean told = false; ; told = true) {
-            List<NodeHealth> nodes = look(context.nodes());
+        for (boolean notified = false; ; notified = true) {
+            List<NodeHealth> nodes = rankByHealth(context.nodes());
             try {
-                return inTurn(nodes, call);
+                return tryEachNode(nodes, call);
             } catch (ApiException e) {
                 boolean elects = isElection.test(e);
                 if (!(elects || isStarting(e, nodes))
-                        || System.nanoTime() - began > SETTLING.toNanos()) {
+                        || System.nanoTime() - began > ELECTION_TIMEOUT.toNanos()) {
                     throw e;
                 }
-                if (!told) {
-                    notes.accept(
+                if (!notified) {
+                    notices.accept(
                             (elects
                                             ? "The active site is "
                                                     + e.mode()
                                                     + ": it is electing a leader"
                                             : "No node that answers has the cluster state yet")
                                     + ". Waiting for up to "
-                                    + SETTLING.toSeconds()
+                                    + ELECTION_TIMEOUT.toSeconds()
                                     + " s (Ctrl-C to cancel).");
                 }
             }
             try {
-                Thread.sleep(PAUSE_MILLIS);
+                Thread.sleep(RETRY_DELAY_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new CliException(
@@ -422,15 +428,15 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /** Whether a leader may appear soon: some node answers, and some node is busy, active or changing roles. */
-    private static boolean mayLeadSoon(List<NodeHealth> nodes) {
+    private static boolean isLeaderExpected(List<NodeHealth> nodes) {
         return nodes.getFirst().answered()
                 && nodes.stream()
                         .anyMatch(n -> {
                             HealthView health = n.health();
                             return health == null
-                                    ? n.silent()
+                                    ? n.timedOut()
                                     : health.role().equals("ACTIVE")
-                                            || PASSING.contains(health.role());
+                                            || TRANSIENT_ROLES.contains(health.role());
                         });
     }
 
@@ -449,15 +455,15 @@ final class ClusterClient implements AutoCloseable {
                                 health -> health.checks().getOrDefault("raft", "ok").equals("ok"));
     }
 
-    private static boolean isPassing(ApiException e) {
+    private static boolean isTransientRefusal(ApiException e) {
         return e.kind() == ApiException.Kind.REFUSED
                 && e.mode() != null
-                && PASSING.contains(e.mode());
+                && TRANSIENT_ROLES.contains(e.mode());
     }
 
     /** Returns the reachable nodes of the site that is to take over in a failover. */
-    List<NodeHealth> standby(Site site) {
-        List<NodeHealth> nodes = look(context.nodes(site));
+    List<NodeHealth> failoverCandidates(Site site) {
+        List<NodeHealth> nodes = rankByHealth(context.nodes(site));
         if (nodes.isEmpty()) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -469,8 +475,9 @@ final class ClusterClient implements AutoCloseable {
                     "Name one with --host, or the other site with --site. A cluster of one site has nowhere to fail over to.");
         }
         if (!nodes.get(0).answered()) {
-            if (nodes.get(0).silent()) {
-                throw new CliException(ExitCode.FAILED, names(nodes) + HANGS, NEXT_WHEN_IT_HANGS);
+            if (nodes.get(0).timedOut()) {
+                throw new CliException(
+                        ExitCode.FAILED, formatNodes(nodes) + HUNG_MESSAGE, HUNG_ADVICE);
             }
             throw new CliException(
                     ExitCode.FAILED,
@@ -488,26 +495,27 @@ final class ClusterClient implements AutoCloseable {
         return nodes.stream().filter(NodeHealth::answered).toList();
     }
 
-    private <T> T inTurn(List<NodeHealth> nodes, Function<NodeApi, T> call) {
+    private <T> T tryEachNode(List<NodeHealth> nodes, Function<NodeApi, T> call) {
         ApiException best = null;
         for (NodeHealth node : nodes) {
             try {
                 return call.apply(node.api());
             } catch (ApiException e) {
-                boolean final_ =
+                boolean isFinal =
                         switch (e.kind()) {
                             case UNAVAILABLE -> false;
                             case REFUSED, STALE_EPOCH ->
                                     node.writable() || e.isForbidden() || e.isWaiting();
                             case NOT_FOUND, USAGE, FAILED, UNKNOWN -> true;
                         };
-                if (final_) {
+                if (isFinal) {
                     throw e;
                 }
                 if (best == null
-                        || isPassing(e)
+                        || isTransientRefusal(e)
                         || best.kind() == ApiException.Kind.UNAVAILABLE
-                                && (e.kind() != ApiException.Kind.UNAVAILABLE || isDistrust(e))) {
+                                && (e.kind() != ApiException.Kind.UNAVAILABLE
+                                        || isHandshakeFailure(e))) {
                     best = e;
                 }
             }
@@ -515,21 +523,22 @@ final class ClusterClient implements AutoCloseable {
         if (best == null) {
             throw new IllegalStateException("a context names at least one node");
         }
-        List<NodeHealth> silent = nodes.stream().filter(NodeHealth::silent).toList();
-        if (activeSiteIsAway(best, nodes) && !silent.isEmpty()) {
+        List<NodeHealth> timedOut = nodes.stream().filter(NodeHealth::timedOut).toList();
+        if (isActiveSiteUnreachable(best, nodes) && !timedOut.isEmpty()) {
             List<NodeHealth> now =
-                    new ArrayList<>(look(silent.stream().map(NodeHealth::node).toList()));
+                    new ArrayList<>(rankByHealth(timedOut.stream().map(NodeHealth::node).toList()));
             if (now.stream().anyMatch(NodeHealth::answered)) {
-                nodes.stream().filter(n -> !n.silent()).forEach(now::add);
-                return inTurn(now, call);
+                nodes.stream().filter(n -> !n.timedOut()).forEach(now::add);
+                return tryEachNode(now, call);
             }
         }
         if (best.kind() == ApiException.Kind.UNAVAILABLE
                 && nodes.stream().noneMatch(NodeHealth::answered)) {
-            if (!silent.isEmpty()) {
-                throw new ApiException(best.kind(), names(silent) + HANGS, NEXT_WHEN_IT_HANGS);
+            if (!timedOut.isEmpty()) {
+                throw new ApiException(
+                        best.kind(), formatNodes(timedOut) + HUNG_MESSAGE, HUNG_ADVICE);
             }
-            boolean distrusted = isDistrust(best);
+            boolean distrusted = isHandshakeFailure(best);
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "No node of cluster "
@@ -537,7 +546,7 @@ final class ClusterClient implements AutoCloseable {
                             + (distrusted
                                     ? " accepts operator " + context.operator() + " ("
                                     : " answers (")
-                            + names(nodes)
+                            + formatNodes(nodes)
                             + "). "
                             + best.getMessage(),
                     distrusted
@@ -548,12 +557,12 @@ final class ClusterClient implements AutoCloseable {
                                     + NodeStartHint.command(nodes.getFirst().node().id())
                                     + "; or name another --context. A start takes some seconds.");
         }
-        throw activeSiteIsAway(best, nodes)
+        throw isActiveSiteUnreachable(best, nodes)
                 ? new ApiException(
                         best.kind(),
                         best.getMessage(),
                         "No node of the active site answers ("
-                                + names(nodes.stream().filter(n -> !n.answered()).toList())
+                                + formatNodes(nodes.stream().filter(n -> !n.answered()).toList())
                                 + "): start one, or, when that site is lost: holdfast failover",
                         best.epoch(),
                         best.mode(),
@@ -562,30 +571,30 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /** Whether a node was reached, but either side rejected the other's certificate. */
-    private static boolean isDistrust(ApiException e) {
+    private static boolean isHandshakeFailure(ApiException e) {
         return e.getCause() instanceof SSLHandshakeException;
     }
 
     /** Whether a standby rejected the call or has no cluster state yet, and no node of the active site answers. */
-    private static boolean activeSiteIsAway(ApiException answer, List<NodeHealth> nodes) {
+    private static boolean isActiveSiteUnreachable(ApiException answer, List<NodeHealth> nodes) {
         return (answer.kind() == ApiException.Kind.REFUSED
                         || answer.kind() == ApiException.Kind.UNAVAILABLE)
-                && STANDBY.equals(answer.mode())
+                && STANDBY_ROLE.equals(answer.mode())
                 && nodes.stream()
                         .filter(n -> n.node().site() != Site.WITNESS)
                         .map(NodeHealth::health)
                         .filter(Objects::nonNull)
-                        .allMatch(health -> health.role().equals(STANDBY));
+                        .allMatch(health -> health.role().equals(STANDBY_ROLE));
     }
 
-    private static String names(List<NodeHealth> nodes) {
+    private static String formatNodes(List<NodeHealth> nodes) {
         return String.join(
                 ", ", nodes.stream().map(n -> n.node().id() + " " + n.node().rest()).toList());
     }
 
     @Override
     public void close() {
-        pool.shutdownNow();
+        httpClient.shutdownNow();
     }
 
     boolean hasOneSite() {

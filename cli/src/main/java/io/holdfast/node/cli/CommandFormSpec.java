@@ -24,20 +24,20 @@ import picocli.CommandLine.Model.CommandSpec;
  * read lazily from the command itself. Thread-safe.
  */
 public final class CommandFormSpec {
-    private static final Map<String, CommandFormSpec> ALL = new LinkedHashMap<>();
-    private static final Map<String, String> EXCLUDED = new LinkedHashMap<>();
+    private static final Map<String, CommandFormSpec> SPECS_BY_NAME = new LinkedHashMap<>();
+    private static final Map<String, String> EXCLUSION_REASONS = new LinkedHashMap<>();
 
     static {
         String section = "";
-        for (String line : table().lines().toList()) {
+        for (String line : readOffersFile().lines().toList()) {
             if (line.startsWith("[")) {
                 section = line.substring(1, line.length() - 1);
             } else if (!line.isBlank() && !line.startsWith("#")) {
-                List<String> cells = List.of(line.split(" \\| ", -1));
-                if (cells.get(1).equals("-")) {
-                    EXCLUDED.put(cells.get(0), cells.get(2));
+                List<String> columns = List.of(line.split(" \\| ", -1));
+                if (columns.get(1).equals("-")) {
+                    EXCLUSION_REASONS.put(columns.get(0), columns.get(2));
                 } else {
-                    ALL.put(cells.get(0), new CommandFormSpec(section, cells));
+                    SPECS_BY_NAME.put(columns.get(0), new CommandFormSpec(section, columns));
                 }
             }
         }
@@ -46,15 +46,15 @@ public final class CommandFormSpec {
     private record Shape(String description, List<FormField> inputs, Set<String> options) {}
 
     private final String section;
-    private final List<String> cells;
-    private @Nullable Shape shape;
+    private final List<String> columns;
+    private @Nullable Shape model;
 
-    private CommandFormSpec(String section, List<String> cells) {
+    private CommandFormSpec(String section, List<String> columns) {
         this.section = section;
-        this.cells = cells;
+        this.columns = columns;
     }
 
-    private static String table() {
+    private static String readOffersFile() {
         try (InputStream in =
                 Objects.requireNonNull(CommandFormSpec.class.getResourceAsStream("offers.txt"))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
@@ -65,17 +65,18 @@ public final class CommandFormSpec {
 
     /** Returns all offered commands, ordered by section. */
     public static List<CommandFormSpec> all() {
-        return List.copyOf(ALL.values());
+        return List.copyOf(SPECS_BY_NAME.values());
     }
 
     /** Finds a command by name, such as {@code client add}. {@code pieces} is an alias of {@code backups}. */
-    public static Optional<CommandFormSpec> find(String words) {
-        return Optional.ofNullable(ALL.get(words.equals("pieces") ? "backups" : words));
+    public static Optional<CommandFormSpec> find(String commandName) {
+        return Optional.ofNullable(
+                SPECS_BY_NAME.get(commandName.equals("pieces") ? "backups" : commandName));
     }
 
     /** Returns why each of the other commands is not offered, by command name. */
     public static Map<String, String> excluded() {
-        return Collections.unmodifiableMap(EXCLUDED);
+        return Collections.unmodifiableMap(EXCLUSION_REASONS);
     }
 
     /** Returns the heading under which the command is listed. */
@@ -84,70 +85,70 @@ public final class CommandFormSpec {
     }
 
     /** Returns the full command name, such as {@code client add}. */
-    public String words() {
-        return cells.get(0);
+    public String commandName() {
+        return columns.get(0);
     }
 
     /** Returns the permission needed to use the command. */
     public Permission permission() {
-        return Permission.valueOf(cells.get(1).replace(" all", ""));
+        return Permission.valueOf(columns.get(1).replace(" all", ""));
     }
 
-    public boolean isFor(Rights rights) {
-        return cells.get(1).endsWith(" all")
+    public boolean isAvailableTo(Rights rights) {
+        return columns.get(1).endsWith(" all")
                 ? rights.may(permission())
                 : rights.maySomewhere(permission());
     }
 
     /** Returns the form's title, such as "Add a client". */
     public String title() {
-        return cells.get(2);
+        return columns.get(2);
     }
 
     /** Returns the command's help text, without the sentences about options that the form omits. */
     public String description() {
-        return shape().description();
+        return model().description();
     }
 
     /** Returns the form's fields. No other user input reaches the command. */
     public List<FormField> inputs() {
-        return shape().inputs();
+        return model().inputs();
     }
 
     /** Returns the type of resource that the command acts on, if any. */
-    public Optional<EditableResourceType> kind() {
+    public Optional<EditableResourceType> resourceType() {
         return Stream.of(EditableResourceType.values())
-                .filter(k -> words().startsWith(k.type().word() + " "))
+                .filter(k -> commandName().startsWith(k.type().word() + " "))
                 .findFirst();
     }
 
     /** Whether this is a resource's {@code set} command, in which an empty value clears a field. */
-    public boolean edits() {
-        return kind().isPresent() && words().endsWith(" set");
+    public boolean editsResource() {
+        return resourceType().isPresent() && commandName().endsWith(" set");
     }
 
-    boolean has(String option) {
-        return shape().options().contains(option);
+    boolean hasOption(String option) {
+        return model().options().contains(option);
     }
 
     List<String> hints() {
-        return cells.subList(3, cells.size());
+        return columns.subList(3, columns.size());
     }
 
-    private synchronized Shape shape() {
-        if (shape == null) {
-            String[] words = words().split(" ", -1);
-            CommandLine line = HoldfastCommand.line(Optional::empty, words[0]);
+    private synchronized Shape model() {
+        if (model == null) {
+            String[] words = commandName().split(" ", -1);
+            CommandLine line = HoldfastCommand.buildCommandLine(Optional::empty, words[0]);
             for (String word : words) {
                 line = Objects.requireNonNull(line.getSubcommands().get(word), word);
             }
             CommandSpec spec = line.getCommandSpec();
-            shape =
+            model =
                     new Shape(
-                            FormFieldFactory.help(spec.usageMessage().description()),
-                            new FormFieldFactory(this).of(spec),
+                            FormFieldFactory.helpText(spec.usageMessage().description()),
+                            new FormFieldFactory(this).fieldsOf(spec),
                             Set.copyOf(spec.optionsMap().keySet()));
         }
-        return shape;
+        return model;
     }
 }

@@ -11,7 +11,7 @@ final class CommandOutput {
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean json;
-    private BooleanSupplier oneSite = () -> false;
+    private BooleanSupplier hasOneSite = () -> false;
 
     CommandOutput(PrintWriter out, PrintWriter err, boolean json) {
         this.out = out;
@@ -20,8 +20,8 @@ final class CommandOutput {
     }
 
     /** Sets the check, evaluated after a write, for whether the cluster has only one site. */
-    CommandOutput withOneSite(BooleanSupplier oneSite) {
-        this.oneSite = oneSite;
+    CommandOutput withOneSite(BooleanSupplier hasOneSite) {
+        this.hasOneSite = hasOneSite;
         return this;
     }
 
@@ -37,20 +37,20 @@ final class CommandOutput {
     }
 
     /** Prints one line of a long text result. Finish with {@link #result}. */
-    void line(String text) {
+    void printLine(String text) {
         out.print(TerminalEscaper.harmless(text) + "\n");
     }
 
     /** Prints the result of a write: as JSON, or as the text followed by its protection level. */
-    void saved(Saved<?> saved, String text) {
-        result(saved, (text.endsWith("\n") ? text : text + "\n") + line(saved));
+    void printSaved(Saved<?> saved, String text) {
+        result(saved, (text.endsWith("\n") ? text : text + "\n") + protectionLine(saved));
     }
 
     /** Returns {@code Saved. PROTECTED} or {@code Saved. UNPROTECTED: RPO at risk since ...}. */
-    String line(Saved<?> saved) {
-        return saved.rpoAtRisk() != null && oneSite.getAsBoolean()
+    String protectionLine(Saved<?> saved) {
+        return saved.rpoAtRisk() != null && hasOneSite.getAsBoolean()
                 ? "Saved. UNPROTECTED: at this site only, there is no second site yet.\n"
-                : "Saved. " + saved.level() + CliFormat.atRisk(saved.rpoAtRisk()) + "\n";
+                : "Saved. " + saved.level() + CliFormat.rpoRiskSuffix(saved.rpoAtRisk()) + "\n";
     }
 
     /** Prints a message for the user to stderr. */
@@ -66,19 +66,19 @@ final class CommandOutput {
 
     /** A status line that each update overwrites. Shown only on a terminal. */
     static final class Progress implements AutoCloseable {
-        private static final int WIDTH = 110;
+        private static final int MAX_WIDTH = 110;
         private final PrintWriter err;
-        private final boolean terminal;
+        private final boolean isTerminal;
         private boolean shown;
 
-        Progress(PrintWriter err, boolean terminal) {
+        Progress(PrintWriter err, boolean isTerminal) {
             this.err = err;
-            this.terminal = terminal;
+            this.isTerminal = isTerminal;
         }
 
         synchronized void show(String line) {
-            if (terminal) {
-                String cut = line.length() > WIDTH ? line.substring(0, WIDTH) : line;
+            if (isTerminal) {
+                String cut = line.length() > MAX_WIDTH ? line.substring(0, MAX_WIDTH) : line;
                 err.print("\r" + TerminalEscaper.harmless(cut) + "\u001b[K");
                 err.flush();
                 shown = true;

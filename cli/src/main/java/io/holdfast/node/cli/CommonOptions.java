@@ -34,15 +34,15 @@ final class CommonOptions {
         String environment = System.getenv("HOLDFAST_CONTEXT");
         return environment != null && !environment.isBlank()
                 ? Path.of(environment)
-                : usualFolder().resolve("context.json");
+                : defaultFolder().resolve("context.json");
     }
 
-    static Path usualFolder() {
+    static Path defaultFolder() {
         return UnreadableFileExplainer.home().resolve(".config/holdfast");
     }
 
     /** Returns a first command to try with a new context. */
-    static String howToUse(Path file) {
+    static String usageHint(Path file) {
         return "Try it: "
                 + (file.equals(new CommonOptions().contextFile())
                         ? ""

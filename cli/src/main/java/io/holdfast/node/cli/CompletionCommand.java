@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
             "         holdfast completion fish > ~/.config/fish/completions/holdfast.fish"
         })
 final class CompletionCommand implements Callable<Integer> {
-    private static final String OF_HOLDFAST = " -c holdfast\n";
+    private static final String FISH_LINE_SUFFIX = " -c holdfast\n";
     private static final List<String> SHELLS = List.of("bash", "zsh", "fish");
 
     @Parameters(index = "0", paramLabel = "SHELL", description = "bash, zsh or fish.")
@@ -43,14 +43,16 @@ final class CompletionCommand implements Callable<Integer> {
         }
         CommandLine holdfast = HoldfastCommand.line();
         String script =
-                shell.equals("fish") ? fish(holdfast, "") : AutoComplete.bash("holdfast", holdfast);
+                shell.equals("fish")
+                        ? fishScript(holdfast, "")
+                        : AutoComplete.bash("holdfast", holdfast);
         new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                 .result(Map.of("shell", shell, "script", script), script);
         return ExitCode.DONE;
     }
 
     /** Returns the fish completions for a command and its subcommands. {@code words} is the command's path. */
-    private static String fish(CommandLine command, String words) {
+    private static String fishScript(CommandLine command, String words) {
         StringBuilder text = new StringBuilder();
         String seen =
                 words.isEmpty()
@@ -62,8 +64,10 @@ final class CompletionCommand implements Callable<Integer> {
                     .append("\" -a ")
                     .append(sub.getKey())
                     .append(" -d ")
-                    .append(quoted(sub.getValue().getCommandSpec().usageMessage().description()))
-                    .append(OF_HOLDFAST);
+                    .append(
+                            quotedSummary(
+                                    sub.getValue().getCommandSpec().usageMessage().description()))
+                    .append(FISH_LINE_SUFFIX);
         }
         for (OptionSpec option : command.getCommandSpec().options()) {
             if (!words.isEmpty() && option.longestName().startsWith("--")) {
@@ -73,15 +77,16 @@ final class CompletionCommand implements Callable<Integer> {
                         .append(option.longestName().substring(2))
                         .append(option.arity().max() > 0 ? " -r" : "")
                         .append(" -d ")
-                        .append(quoted(option.description()))
-                        .append(OF_HOLDFAST);
+                        .append(quotedSummary(option.description()))
+                        .append(FISH_LINE_SUFFIX);
             }
         }
-        command.getSubcommands().forEach((name, sub) -> text.append(fish(sub, words + name + " ")));
+        command.getSubcommands()
+                .forEach((name, sub) -> text.append(fishScript(sub, words + name + " ")));
         return text.toString();
     }
 
-    private static String quoted(String... description) {
+    private static String quotedSummary(String... description) {
         String first = description.length == 0 ? "" : description[0];
         return "'" + first.split("[.:]", 2)[0].replace("\\", "").replace("'", "") + "'";
     }

@@ -7,7 +7,7 @@ import picocli.CommandLine.Spec;
 /** The options of an irreversible command: a typed confirmation or {@code --yes}, and a reason. */
 final class ConfirmationOptions {
     @Option(names = "--yes", description = "Do not ask for confirmation.")
-    private boolean yes;
+    private boolean assumeYes;
 
     @Option(
             names = "--reason",
@@ -24,8 +24,8 @@ final class ConfirmationOptions {
         return reason;
     }
 
-    boolean isGiven() {
-        return yes;
+    boolean assumesYes() {
+        return assumeYes;
     }
 
     /**
@@ -33,8 +33,8 @@ final class ConfirmationOptions {
      *
      * @throws CliException if the command is not confirmed
      */
-    void require(String cluster, String what, CommandOutput output) {
-        if (yes) {
+    void require(String clusterName, String warning, CommandOutput output) {
+        if (assumeYes) {
             return;
         }
         Terminal terminal =
@@ -42,13 +42,14 @@ final class ConfirmationOptions {
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
-                                        what
+                                        warning
                                                 + " This needs a confirmation, and there is"
                                                 + " no terminal to ask at.",
                                         "Repeat with --yes."));
-        output.note(what);
-        String typed = terminal.readLine("Type the cluster's name, " + cluster + ", to continue: ");
-        if (typed == null || !typed.strip().equals(cluster)) {
+        output.note(warning);
+        String typed =
+                terminal.readLine("Type the cluster's name, " + clusterName + ", to continue: ");
+        if (typed == null || !typed.strip().equals(clusterName)) {
             throw new CliException(
                     ExitCode.FAILED,
                     "Not confirmed; nothing was done.",

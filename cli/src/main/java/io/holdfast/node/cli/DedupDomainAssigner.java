@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 
 /** Assigns clients to dedup domains during one command: looks up keys, creates private ones, and signs moves. */
 final class DedupDomainAssigner {
-    static final String FIELD = "domainKey";
+    static final String DOMAIN_KEY_FIELD = "domainKey";
 
     /** The options of {@code client set}. */
     static final class Options {
@@ -58,23 +58,23 @@ final class DedupDomainAssigner {
 
     private final ClusterClient cluster;
     private final @Nullable Path passphraseFile;
-    private final Map<String, DomainEnrolmentKey> shares = new HashMap<>();
+    private final Map<String, DomainEnrolmentKey> enrolmentKeys = new HashMap<>();
 
     DedupDomainAssigner(ClusterClient cluster, @Nullable Path passphraseFile) {
         this.cluster = cluster;
         this.passphraseFile = passphraseFile;
     }
 
-    private List<Resource> all(Resource.Type type) {
+    private List<Resource> fetchResources(Resource.Type type) {
         return cluster.read(api -> api.resources(type.word())).stream()
                 .map(ResourceView::toResource)
                 .toList();
     }
 
     /** @throws CliException when there is no such key, or a rotation has retired it */
-    Resource key(String name) {
+    Resource requireKey(String name) {
         List<Resource> keys =
-                all(Resource.Type.DOMAIN_KEY).stream()
+                fetchResources(Resource.Type.DOMAIN_KEY).stream()
                         .filter(key -> !RetiredDomainKeys.isRetired(key))
                         .toList();
         return keys.stream()
@@ -95,8 +95,8 @@ final class DedupDomainAssigner {
     }
 
     /** Sets the {@code domainKey} field to the name of the client's private domain key. */
-    static void namePrivateKey(Map<String, String> given, String client) {
-        if (given.putIfAbsent(FIELD, privateKey(client)) != null) {
+    static void putPrivateKeyField(Map<String, String> fields, String client) {
+        if (fields.putIfAbsent(DOMAIN_KEY_FIELD, privateKeyName(client)) != null) {
             throw new CliException(
                     ExitCode.USAGE,
                     "--private and --domain-key cannot be combined.",
@@ -104,15 +104,15 @@ final class DedupDomainAssigner {
         }
     }
 
-    private static String privateKey(String client) {
+    private static String privateKeyName(String client) {
         return "private-" + client;
     }
 
     /** Creates a client's private domain key. Reuses one left by an interrupted command, unless another client uses or used it. */
-    void makePrivateKey(String client) throws IOException {
-        String name = privateKey(client);
+    void createPrivateKey(String client) throws IOException {
+        String name = privateKeyName(client);
         Optional<Resource> existing =
-                all(Resource.Type.DOMAIN_KEY).stream()
+                fetchResources(Resource.Type.DOMAIN_KEY).stream()
                         .filter(key -> key.name().equals(name))
                         .findFirst();
         if (existing.isEmpty()) {
@@ -121,16 +121,17 @@ final class DedupDomainAssigner {
             try {
                 DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
                 var _ =
-                        KeyCommand.open(
-                                DomainKeyResource.of(key(ClusterFolderCreator.DOMAIN_KEY)), keys);
-                var _ = KeyCommand.make(cluster, name, keys);
+                        KeyCommand.unlock(
+                                DomainKeyResource.of(requireKey(ClusterFolderCreator.DOMAIN_KEY)),
+                                keys);
+                var _ = KeyCommand.createKey(cluster, name, keys);
                 return;
             } finally {
                 Arrays.fill(passphrase, '\0');
             }
         }
         UUID domain = DomainKeyResource.of(existing.get()).domain();
-        for (Resource other : all(Resource.Type.CLIENT)) {
+        for (Resource other : fetchResources(Resource.Type.CLIENT)) {
             if (!other.name().equals(client)
                     && (ClientResource.of(other).domainKey().equals(name)
                             || DedupDomainMoveFields.hasLeft(other, domain))) {
@@ -146,33 +147,33 @@ final class DedupDomainAssigner {
         }
     }
 
-    private void requireAdministrator(String deed) {
+    private void requireAdministrator(String action) {
         if (!CertifiedRights.orNone(cluster.identity().chain().getFirst())
                 .may(Permission.ADMINISTER)) {
             throw new CliException(
                     ExitCode.REFUSED,
-                    "Only an administrator may " + deed + "; nothing was changed.",
+                    "Only an administrator may " + action + "; nothing was changed.",
                     "Ask one to run this command.");
         }
     }
 
     static boolean isMove(ApplyPlan.Change change) {
-        return moveIn(change).isPresent();
+        return findMove(change).isPresent();
     }
 
-    private static Optional<ApplyPlan.Difference> moveIn(ApplyPlan.Change change) {
+    private static Optional<ApplyPlan.Difference> findMove(ApplyPlan.Change change) {
         return change.fields().stream()
                 .filter(field ->
                         change.kind() == EditableResourceType.CLIENT
                                 && change.verb() == ApplyPlan.Verb.CHANGE
-                                && field.key().equals(FIELD))
+                                && field.key().equals(DOMAIN_KEY_FIELD))
                 .findFirst();
     }
 
     /** Adds the signed move order for the agents if the change moves a client to another dedup domain. */
     ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected)
             throws IOException {
-        Optional<ApplyPlan.Difference> move = moveIn(change);
+        Optional<ApplyPlan.Difference> move = findMove(change);
         if (move.isEmpty()) {
             return change;
         }
@@ -183,29 +184,29 @@ final class DedupDomainAssigner {
                 move.get().before().isEmpty()
                         ? ClusterFolderCreator.DOMAIN_KEY
                         : move.get().before();
-        DomainEnrolmentKey share = shares.get(to);
+        DomainEnrolmentKey share = enrolmentKeys.get(to);
         if (share == null) {
-            share = AgentEnroller.share(cluster, key(to), passphraseFile);
-            shares.put(to, share);
+            share = AgentEnroller.enrolmentKey(cluster, requireKey(to), passphraseFile);
+            enrolmentKeys.put(to, share);
         }
         Resource moved =
                 DedupDomainMoveFields.moved(
                         client,
-                        DomainKeyResource.of(key(from)).domain(),
+                        DomainKeyResource.of(requireKey(from)).domain(),
                         share.move(
                                 client,
-                                agents(client, RevokeSupport.known(cluster)),
+                                agentPublicKeys(client, RevokeSupport.fetchRevocations(cluster)),
                                 Optional.empty(),
                                 cluster.identity()));
         return new ApplyPlan.Change(
                 change.verb(),
                 change.kind(),
-                ResourceView.of(unprotected.mark(moved), change.resource().version()),
+                ResourceView.of(unprotected.markPending(moved), change.resource().version()),
                 change.fields());
     }
 
     /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
-    static List<PublicKey> agents(Resource client, RevocationLookup revocations) {
+    static List<PublicKey> agentPublicKeys(Resource client, RevocationLookup revocations) {
         return Stream.of(Site.values())
                 .flatMap(site -> AgentPublicKey.unrevoked(client, site, revocations).stream())
                 .map(AgentPublicKey::key)
@@ -214,7 +215,7 @@ final class DedupDomainAssigner {
 
     /** Describes the effects of a change from {@link #withMove}, one per line; empty if it is not a move. */
     static List<String> consequences(ApplyPlan.Change change) {
-        if (moveIn(change).isEmpty()) {
+        if (findMove(change).isEmpty()) {
             return List.of();
         }
         Resource client = change.resource().toResource();

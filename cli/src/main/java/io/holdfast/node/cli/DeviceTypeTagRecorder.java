@@ -24,18 +24,19 @@ import java.util.stream.Gatherers;
  * those that the operator could review.
  */
 final class DeviceTypeTagRecorder {
-    private static final int AT_ONCE = 500;
+    private static final int CLIENTS_PER_REQUEST = 500;
 
     private DeviceTypeTagRecorder() {}
 
     /** Shows the tags, asks for confirmation, and saves them. Safe to repeat after an interruption. */
-    static int record(
+    static int recordTags(
             ClusterClient cluster,
             GroupRestore job,
             ConfirmationOptions confirmation,
             CommandOutput output) {
         List<ResourceView> tagged =
-                tagged(job, cluster.read(api -> api.resources(Resource.Type.CLIENT.word())));
+                withReportedTags(
+                        job, cluster.read(api -> api.resources(Resource.Type.CLIENT.word())));
         if (tagged.isEmpty()) {
             output.result(
                     tagged,
@@ -55,16 +56,16 @@ final class DeviceTypeTagRecorder {
                         + " would get, and could read, the settings for these tags. A compromised device may have reported a false tag.",
                 output);
         List<Saved<?>> saved = new ArrayList<>();
-        for (List<ResourceView> some :
-                tagged.stream().gather(Gatherers.windowFixed(AT_ONCE)).toList()) {
-            saved.add(cluster.write(api -> api.change(new Requests.Changes(some, List.of()))));
+        for (List<ResourceView> batch :
+                tagged.stream().gather(Gatherers.windowFixed(CLIENTS_PER_REQUEST)).toList()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(batch, List.of()))));
         }
-        output.saved(saved.getLast().with(tagged), "Recorded the tags of " + devices + ".");
+        output.printSaved(saved.getLast().with(tagged), "Recorded the tags of " + devices + ".");
         return ExitCode.DONE;
     }
 
     /** Returns the job's unconfirmed devices with their reported tags set. Skips devices that have been tagged since. */
-    static List<ResourceView> tagged(GroupRestore job, List<ResourceView> clients) {
+    static List<ResourceView> withReportedTags(GroupRestore job, List<ResourceView> clients) {
         if (!job.state().hasEnded()) {
             throw new CliException(
                     ExitCode.REFUSED,
@@ -73,19 +74,19 @@ final class DeviceTypeTagRecorder {
                             + job.id()
                             + " --wait");
         }
-        Map<UUID, String> said =
+        Map<UUID, String> reportedTags =
                 job.devices().stream()
                         .filter(device -> device.result() == DeviceResult.UNCONFIRMED)
                         .collect(Collectors.toMap(GroupDevice::client, GroupDevice::tag));
         return clients.stream()
                 .flatMap(client ->
-                        Optional.ofNullable(said.get(client.id()))
-                                .flatMap(tag -> with(client, tag, job.to()))
+                        Optional.ofNullable(reportedTags.get(client.id()))
+                                .flatMap(tag -> withTag(client, tag, job.to()))
                                 .stream())
                 .toList();
     }
 
-    private static Optional<ResourceView> with(ResourceView stored, String tag, String group) {
+    private static Optional<ResourceView> withTag(ResourceView stored, String tag, String group) {
         Resource old = stored.toResource();
         ClientResource client = ClientResource.of(old);
         if (!client.isDevice() || client.tag().isPresent() || !client.group().equals(group)) {

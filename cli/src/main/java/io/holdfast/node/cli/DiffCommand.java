@@ -34,13 +34,13 @@ import picocli.CommandLine.Parameters;
             "         holdfast diff db1:/etc --from 2026-12-01 --to 2026-12-19 --json"
         })
 final class DiffCommand extends BackupReadCommand {
-    private static final Pattern ID = Pattern.compile("(?i)[0-9a-f]{8}(-[0-9a-f-]*)?");
+    private static final Pattern ID_PATTERN = Pattern.compile("(?i)[0-9a-f]{8}(-[0-9a-f-]*)?");
 
     @Parameters(
             index = "0",
             paramLabel = "CLIENT[:/PATH]",
             description = "Whose backups, and which part of them.")
-    private String what = "";
+    private String backupSpec = "";
 
     @Option(
             names = "--from",
@@ -56,7 +56,7 @@ final class DiffCommand extends BackupReadCommand {
     private @Nullable String to;
 
     @Option(names = "--metadata", description = "Also list entries whose content is the same.")
-    private boolean metadata;
+    private boolean showMetadata;
 
     /** @param path the path on the client, with a trailing slash for a folder */
     record Line(
@@ -76,7 +76,9 @@ final class DiffCommand extends BackupReadCommand {
     int run(BackupReader backups, CommandOutput output) throws IOException {
         BackupSelection newer = select(backups.source(), to);
         BackupSelection older =
-                from == null ? before(backups.source(), newer) : select(backups.source(), from);
+                from == null
+                        ? previousBackup(backups.source(), newer)
+                        : select(backups.source(), from);
         if (!older.absolutePath().equals(newer.absolutePath())) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -127,17 +129,18 @@ final class DiffCommand extends BackupReadCommand {
     }
 
     private BackupSelection select(BackupSource source, @Nullable String timeOrId) {
-        if (timeOrId == null || !ID.matcher(timeOrId).matches()) {
-            return source.find(what, timeOrId);
+        if (timeOrId == null || !ID_PATTERN.matcher(timeOrId).matches()) {
+            return source.find(backupSpec, timeOrId);
         }
-        int colon = what.indexOf(':');
-        return source.find(timeOrId + (colon < 0 ? "" : what.substring(colon)), null);
+        int colon = backupSpec.indexOf(':');
+        return source.find(timeOrId + (colon < 0 ? "" : backupSpec.substring(colon)), null);
     }
 
-    private BackupSelection before(BackupSource source, BackupSelection newer) {
-        String path = what.contains(":") ? what.substring(what.indexOf(':') + 1) : "";
+    private BackupSelection previousBackup(BackupSource source, BackupSelection newer) {
+        String path =
+                backupSpec.contains(":") ? backupSpec.substring(backupSpec.indexOf(':') + 1) : "";
         List<PieceView> earlier =
-                source.of(newer.piece().client().toString()).stream()
+                source.listBackups(newer.piece().client().toString()).stream()
                         .filter(backup ->
                                 backup.backupTime().micros() < newer.piece().backupTime().micros())
                         .toList();
@@ -164,11 +167,11 @@ final class DiffCommand extends BackupReadCommand {
         final Map<String, Total> totals = new LinkedHashMap<>();
         final List<Line> lines = new ArrayList<>();
         final List<String> damaged = new ArrayList<>();
-        private final String top;
+        private final String rootPath;
         private final CommandOutput output;
 
-        Report(String top, CommandOutput output) {
-            this.top = top;
+        Report(String rootPath, CommandOutput output) {
+            this.rootPath = rootPath;
             this.output = output;
             for (TreeDiff.Kind kind : TreeDiff.Kind.values()) {
                 totals.put(Letters.lower(kind.name()), new Total(0, 0));
@@ -183,7 +186,7 @@ final class DiffCommand extends BackupReadCommand {
                     kind,
                     new Total(1, entry.size()),
                     (a, b) -> new Total(a.count() + 1, a.bytes() + b.bytes()));
-            if (change.kind() == TreeDiff.Kind.METADATA && !metadata) {
+            if (change.kind() == TreeDiff.Kind.METADATA && !showMetadata) {
                 return;
             }
             String path = path(change.path());
@@ -191,7 +194,7 @@ final class DiffCommand extends BackupReadCommand {
             if (output.isJson()) {
                 lines.add(new Line(kind, path, size(change.before()), size(change.after())));
             } else {
-                output.line(sign(change.kind()) + "  " + path);
+                output.printLine(symbol(change.kind()) + "  " + path);
             }
         }
 
@@ -202,11 +205,13 @@ final class DiffCommand extends BackupReadCommand {
         }
 
         private String path(byte[] below) {
-            return below.length == 0 ? top : BackupSelection.join(top, PathEscaper.of(below));
+            return below.length == 0
+                    ? rootPath
+                    : BackupSelection.join(rootPath, PathEscaper.of(below));
         }
     }
 
-    private static char sign(TreeDiff.Kind kind) {
+    private static char symbol(TreeDiff.Kind kind) {
         return switch (kind) {
             case ADDED -> '+';
             case REMOVED -> '-';

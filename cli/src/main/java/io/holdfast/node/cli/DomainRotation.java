@@ -23,11 +23,11 @@ import java.util.UUID;
 
 /** Moves the clients of rotated keys to their new dedup domains, each with a new secret. Not thread-safe. */
 final class DomainRotation {
-    private static final int BATCH = 200;
+    private static final int BATCH_SIZE = 200;
 
     private final ClusterClient cluster;
     private final KeyringEditor editor;
-    private final Map<UUID, UnlockedDomainKeys> opened = new HashMap<>();
+    private final Map<UUID, UnlockedDomainKeys> unlockedByDomain = new HashMap<>();
 
     /** @param saved the last write, if there was one */
     record Moved(int clients, Optional<Saved<?>> saved) {}
@@ -41,19 +41,19 @@ final class DomainRotation {
 
     /** Whether a rotation has replaced only some keys, or left a client with a retired one. */
     boolean isUnfinished() throws IOException {
-        return editor.hasKeysToReplace() || !pending().isEmpty();
+        return editor.hasKeysToReplace() || !pendingClients().isEmpty();
     }
 
-    private UnlockedDomainKeys open(DomainKeyResource key) throws IOException {
-        UnlockedDomainKeys known = opened.get(key.domain());
+    private UnlockedDomainKeys unlock(DomainKeyResource key) throws IOException {
+        UnlockedDomainKeys known = unlockedByDomain.get(key.domain());
         if (known == null) {
-            known = editor.open(key);
-            opened.put(key.domain(), known);
+            known = editor.unlock(key);
+            unlockedByDomain.put(key.domain(), known);
         }
         return known;
     }
 
-    private List<Pending> pending() throws IOException {
+    private List<Pending> pendingClients() throws IOException {
         Map<String, Resource> keys = new HashMap<>();
         editor.keys().forEach(view -> keys.put(view.name(), view.toResource()));
         Map<UUID, List<UUID>> retired = RetiredDomainKeys.domainsBySuccessor(keys.values());
@@ -63,7 +63,7 @@ final class DomainRotation {
             Resource named = keys.get(ClientResource.of(client).domainKey());
             if (named != null && retired.containsKey(named.id())) {
                 DomainKeyResource key = DomainKeyResource.of(named);
-                if (!ClientRotation.isIn(client, key.domain(), open(key))) {
+                if (!ClientRotation.isIn(client, key.domain(), unlock(key))) {
                     pending.add(
                             new Pending(view, key, retired.getOrDefault(named.id(), List.of())));
                 }
@@ -77,15 +77,15 @@ final class DomainRotation {
         Map<UUID, UnlockedDomainKeys> all = new HashMap<>();
         for (ResourceView view : editor.keys()) {
             DomainKeyResource key = DomainKeyResource.of(view.toResource());
-            all.put(key.domain(), open(key));
+            all.put(key.domain(), unlock(key));
             if (!RetiredDomainKeys.isRetired(view.toResource())) {
-                DomainEnrolmentKey.of(key.domain(), open(key)).save(cluster.context().identity());
+                DomainEnrolmentKey.of(key.domain(), unlock(key)).save(cluster.context().identity());
             }
         }
-        RevocationLookup revoked = RevokeSupport.known(cluster);
+        RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
         ClientRotation rotation = new ClientRotation(all, cluster.identity(), new SecureRandom());
-        List<Pending> pending = pending();
-        for (List<Pending> batch : Lists.partition(pending, BATCH)) {
+        List<Pending> pending = pendingClients();
+        for (List<Pending> batch : Lists.partition(pending, BATCH_SIZE)) {
             List<ResourceView> moved = new ArrayList<>();
             for (Pending one : batch) {
                 Resource client = one.client().toResource();
@@ -94,8 +94,9 @@ final class DomainRotation {
                                 client,
                                 one.retired(),
                                 one.key().domain(),
-                                DedupDomainAssigner.agents(client, revoked));
-                moved.add(ResourceView.of(unprotected.mark(rotated), one.client().version()));
+                                DedupDomainAssigner.agentPublicKeys(client, revoked));
+                moved.add(
+                        ResourceView.of(unprotected.markPending(rotated), one.client().version()));
             }
             saved =
                     Optional.of(

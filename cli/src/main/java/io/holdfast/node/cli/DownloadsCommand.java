@@ -34,7 +34,7 @@ final class DownloadsCommand extends ApiCommand {
     private List<String> clients = List.of();
 
     @Option(names = "--all", description = "All clients that exist now.")
-    private boolean all;
+    private boolean allClients;
 
     /** @param allowed the clients for which downloads are on */
     record Downloads(List<String> allowed) {}
@@ -42,26 +42,26 @@ final class DownloadsCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         if (state != null) {
-            if (!List.of("on", "off").contains(state) || all != clients.isEmpty()) {
+            if (!List.of("on", "off").contains(state) || allClients != clients.isEmpty()) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "Expected on or off, and then either clients or --all.",
                         "For example: holdfast downloads on db1");
             }
             for (ResourceView client :
-                    all
-                            ? every(cluster)
+                    allClients
+                            ? fetchClients(cluster)
                             : clients.stream()
                                     .distinct()
                                     .map(name ->
-                                            ClientCommand.named(
+                                            ClientCommand.requireResource(
                                                     cluster, Resource.Type.CLIENT, name))
                                     .toList()) {
-                set(cluster, client, state.equals("on"), output);
+                setConsent(cluster, client, state.equals("on"), output);
             }
         }
         List<String> allowed =
-                every(cluster).stream()
+                fetchClients(cluster).stream()
                         .filter(client -> DownloadPermit.consentOf(client.toResource()).isPresent())
                         .map(ResourceView::name)
                         .sorted()
@@ -76,11 +76,11 @@ final class DownloadsCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    private static List<ResourceView> every(ClusterClient cluster) {
+    private static List<ResourceView> fetchClients(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
     }
 
-    private static void set(
+    private static void setConsent(
             ClusterClient cluster, ResourceView client, boolean on, CommandOutput output) {
         Resource old = client.toResource();
         if (on || DownloadPermit.consentOf(old).isPresent()) {

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  * @param names empty if the dump failed or no agent can list it
  */
 record DumpNotes(List<String> names) {
-    private static final Pattern TAKEN = Pattern.compile("taken=([0-9T:-]{19}Z)");
+    private static final Pattern TAKEN_PATTERN = Pattern.compile("taken=([0-9T:-]{19}Z)");
 
     static DumpNotes of(ClusterClient cluster, BackupSelection dump) {
         var listing = new Requests.Listing(dump.piece().piece(), dump.path(), false, null, null);
@@ -32,10 +32,10 @@ record DumpNotes(List<String> names) {
     }
 
     /** When the dump ended, by its server's clock. */
-    Optional<Instant> taken() {
+    Optional<Instant> takenAt() {
         try {
             return names.stream()
-                    .map(TAKEN::matcher)
+                    .map(TAKEN_PATTERN::matcher)
                     .filter(Matcher::matches)
                     .map(found -> Instant.parse(found.group(1)))
                     .findFirst();
@@ -53,7 +53,7 @@ record DumpNotes(List<String> names) {
      * Whether two backups that overlap in time belong to different histories. Otherwise they would share the end of a base
      * backup.
      */
-    boolean isOfOtherHistory(DumpNotes other) {
+    boolean hasDivergedFrom(DumpNotes other) {
         return !backupEnds().isEmpty()
                 && !other.backupEnds().isEmpty()
                 && Collections.disjoint(backupEnds(), other.backupEnds());

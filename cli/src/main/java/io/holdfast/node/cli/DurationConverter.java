@@ -13,14 +13,14 @@ import picocli.CommandLine.TypeConversionException;
 final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
-        return read(text, TimeSpan::parse);
+        return parse(text, TimeSpan::parse);
     }
 
     /** For an option in which a plain number means seconds. */
     static final class Seconds implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            return read(text, t -> DurationParser.parseIn(ChronoUnit.SECONDS, t));
+            return parse(text, t -> DurationParser.parseIn(ChronoUnit.SECONDS, t));
         }
     }
 
@@ -28,11 +28,11 @@ final class DurationConverter implements ITypeConverter<Duration> {
     static final class Days implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
-            return Math.toIntExact(read(text, t -> DurationParser.parseIn(ChronoUnit.DAYS, t)));
+            return Math.toIntExact(parse(text, t -> DurationParser.parseIn(ChronoUnit.DAYS, t)));
         }
     }
 
-    private static <T> T read(String text, Function<String, T> parser) {
+    private static <T> T parse(String text, Function<String, T> parser) {
         try {
             return parser.apply(text);
         } catch (FormatException e) {

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
  *
  * @param home the node's folder, which contains the encrypted member CA
  */
-record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members) {
-    private static final Duration LIFE = Duration.ofHours(1);
+record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority memberCa) {
+    private static final Duration CERTIFICATE_VALIDITY = Duration.ofHours(1);
 
     /** Unlocks the member CA next to a {@code node.yml}. The caller wipes the passphrase. */
     static EmergencyAccess open(Path file, char[] passphrase) throws IOException, ConfigException {
@@ -49,7 +49,7 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
     }
 
     /** Connects to the cluster in the node's MBR as operator {@code passphrase@NODE}, whose key exists only in memory. */
-    ClusterClient client(Consumer<String> notes) throws IOException, CertificateException {
+    ClusterClient connect(Consumer<String> notes) throws IOException, CertificateException {
         Mbr mbr =
                 MbrFormat.parse(
                         TextFiles.decode(InputFiles.read(node.mbr())),
@@ -68,7 +68,8 @@ record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority members)
                         home,
                         nodes),
                 TlsMaterial.of(
-                        members.enrol(PeerIdentity.OPERATOR, name, LIFE, List.of()),
+                        memberCa.enrol(
+                                PeerIdentity.OPERATOR, name, CERTIFICATE_VALIDITY, List.of()),
                         InstantSource.system()),
                 notes);
     }

@@ -18,7 +18,7 @@ public final class ExitCode {
     public static final int UNKNOWN = 4;
 
     /** Only from {@code status}: the command succeeded, but the cluster needs attention. */
-    public static final int NEEDS = 5;
+    public static final int NEEDS_ATTENTION = 5;
 
     /** The command finished but skipped some items, which the output or the job's log lists. */
     public static final int INCOMPLETE = 6;

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         })
 final class ExpireCommand extends ApiCommand {
     @Parameters(arity = "0..*", paramLabel = "BACKUP", description = "See: holdfast backups.")
-    private List<ShortId> typed = List.of();
+    private List<ShortId> backupIds = List.of();
 
     @Option(
             names = "--client",
@@ -42,15 +42,15 @@ final class ExpireCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        if (typed.isEmpty() && client == null) {
+        if (backupIds.isEmpty() && client == null) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Name a backup, or a client",
                     "See: holdfast expire --help");
         }
-        List<UUID> pieces = typed.stream().map(id -> id.piece(cluster)).toList();
+        List<UUID> pieces = backupIds.stream().map(id -> id.resolveBackup(cluster)).toList();
         if (client != null) {
-            requireAllOf(client, pieces, cluster);
+            requireOwnedBy(client, pieces, cluster);
         }
         String named = pieces.size() + (pieces.size() == 1 ? " backup" : " backups");
         String what =
@@ -74,7 +74,7 @@ final class ExpireCommand extends ApiCommand {
             table.row(
                     one.piece().toString(), CliFormat.time(one.expired()), one.who(), one.reason());
         }
-        output.saved(
+        output.printSaved(
                 saved,
                 table
                         + (saved.result().stream().anyMatch(ExpiryView::canBeTakenBack)
@@ -83,7 +83,7 @@ final class ExpireCommand extends ApiCommand {
         return ExitCode.DONE;
     }
 
-    private static void requireAllOf(String client, List<UUID> pieces, ClusterClient cluster) {
+    private static void requireOwnedBy(String client, List<UUID> pieces, ClusterClient cluster) {
         for (UUID id : pieces) {
             PieceView piece = cluster.read(api -> api.piece(id));
             if (!piece.clientName().equals(client) && !piece.client().toString().equals(client)) {

@@ -25,25 +25,25 @@ import picocli.CommandLine.Option;
         })
 final class ExportCommand extends ApiCommand {
     @Option(names = "--schema", description = "Print the JSON schema of the file instead.")
-    private boolean schema;
+    private boolean printSchema;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        if (schema) {
+        if (printSchema) {
             output.result(
                     ResourceFileSchema.of(),
                     io.holdfast.node.client.ApiJson.pretty(ResourceFileSchema.of()));
             return ExitCode.DONE;
         }
-        List<ResourceView> record =
+        List<ResourceView> resources =
                 cluster.read(api -> api.resources(null)).stream()
                         .filter(r ->
                                 EditableResourceType.of(ResourceView.typeOf(r.type())).isPresent())
                         .toList();
         output.result(
-                record,
+                resources,
                 ResourceYamlFile.print(
-                        record.stream().map(ResourceView::toResource).toList(),
+                        resources.stream().map(ResourceView::toResource).toList(),
                         List.of(
                                 "The configuration of cluster " + cluster.context().name() + ".",
                                 "What a change would do: holdfast apply -f FILE --dry-run",

@@ -35,12 +35,12 @@ import picocli.CommandLine.Parameters;
             "         holdfast extract db1:/srv --at yesterday --target /tmp/srv"
         })
 final class ExtractCommand extends BackupReadCommand {
-    private static final Duration PROGRESS = Duration.ofMillis(250);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(250);
 
-    @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP)
-    private String what = "";
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BACKUP_HELP)
+    private String backupSpec = "";
 
-    @Option(names = "--at", paramLabel = "TIME", description = AT)
+    @Option(names = "--at", paramLabel = "TIME", description = AT_HELP)
     private @Nullable String at;
 
     @Option(
@@ -84,10 +84,11 @@ final class ExtractCommand extends BackupReadCommand {
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws Exception {
-        BackupSelection choice = choose(backups, what, at, output);
+        BackupSelection choice = selectBackup(backups, backupSpec, at, output);
         BackupReader.Unlocked backup = backups.unlock(choice.piece());
         PieceReader piece = backups.open(choice.piece());
-        int omissions = warnOfOmissions(choice.piece(), piece, choice.within(include), output);
+        int omissions =
+                warnOfOmissions(choice.piece(), piece, choice.resolveIncludes(include), output);
         if (piece.entry(choice.path()).isEmpty()) {
             throw notInBackup(choice);
         }
@@ -99,7 +100,7 @@ final class ExtractCommand extends BackupReadCommand {
                         backup.header(),
                         PathBytes.of(folder),
                         choice.path(),
-                        choice.within(include),
+                        choice.resolveIncludes(include),
                         overwrite == null ? Overwrite.REFUSE : Overwrite.ofWord(overwrite),
                         numericOwners,
                         false,
@@ -141,8 +142,8 @@ final class ExtractCommand extends BackupReadCommand {
         try (CommandOutput.Progress progress = output.progress();
                 ScheduledExecutorService ticker = Executors.newSingleThreadScheduledExecutor()) {
             JobMonitor monitor =
-                    new JobMonitor(
-                            (level, path, message) -> progress.note(line(level, path, message)));
+                    new JobMonitor((level, path, message) ->
+                            progress.note(formatLogLine(level, path, message)));
             var _ =
                     ticker.scheduleWithFixedDelay(
                             () ->
@@ -150,14 +151,14 @@ final class ExtractCommand extends BackupReadCommand {
                                             Counts.of(monitor.files(), "file")
                                                     + "  "
                                                     + CliFormat.bytes(monitor.bytesRead())),
-                            PROGRESS.toMillis(),
-                            PROGRESS.toMillis(),
+                            PROGRESS_INTERVAL.toMillis(),
+                            PROGRESS_INTERVAL.toMillis(),
                             TimeUnit.MILLISECONDS);
             return new RestoreJob(job, backup.key(), backup.storage(), monitor).run();
         }
     }
 
-    private static String line(LogLine.Level level, String path, String message) {
+    private static String formatLogLine(LogLine.Level level, String path, String message) {
         return Letters.lower(level.name()) + ": " + (path.isEmpty() ? "" : path + ": ") + message;
     }
 }

@@ -74,7 +74,7 @@ final class FailoverCommand extends ApiCommand {
         }
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            return EmergencyAccess.open(config, passphrase).client(output()::note);
+            return EmergencyAccess.open(config, passphrase).connect(output()::note);
         } finally {
             Arrays.fill(passphrase, '\0');
         }
@@ -87,28 +87,30 @@ final class FailoverCommand extends ApiCommand {
             Endpoint given = Endpoint.parse(host);
             Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST));
             Optional.ofNullable(
-                            cluster.look(List.of(new OperatorContext.Node(host, to, rest)))
+                            cluster.rankByHealth(List.of(new OperatorContext.Node(host, to, rest)))
                                     .getFirst()
                                     .api()
                                     .health()
                                     .sites())
-                    .ifPresent(cluster::learn);
+                    .ifPresent(cluster::updateSites);
         }
-        List<ClusterClient.NodeHealth> nodes = cluster.standby(to);
+        List<ClusterClient.NodeHealth> nodes = cluster.failoverCandidates(to);
         ClusterClient.NodeHealth node = nodes.get(0);
         PreflightView preflight = node.api().failoverPreflight();
         boolean refused =
                 preflight.verdict() == PreflightView.Verdict.REFUSED
                         || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
         if (dryRun) {
-            output.result(preflight, FailoverPrinter.show(preflight));
+            output.result(preflight, FailoverPrinter.format(preflight));
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
         // Print the full pre-flight only if the user has a decision to make, since the result
         // repeats it.
-        String checked = FailoverPrinter.show(preflight);
+        String checked = FailoverPrinter.format(preflight);
         output.note(
-                refused || force || !confirmation.isGiven() ? checked : checked.split("\n", 2)[0]);
+                refused || force || !confirmation.assumesYes()
+                        ? checked
+                        : checked.split("\n", 2)[0]);
         if (refused) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -135,11 +137,11 @@ final class FailoverCommand extends ApiCommand {
                         force, cluster.context().operator(), confirmation.reason(), operation);
         FailoverView view =
                 new FailoverProgressPrinter(operation, output)
-                        .tellDuring(
+                        .runWithProgress(
                                 node.api(),
                                 () -> node.api().failover(request),
                                 FailoverView::steps);
-        output.result(view, FailoverPrinter.show(view));
+        output.result(view, FailoverPrinter.format(view));
         if (config != null) {
             output.note(
                     "For all other commands: holdfast operator recover NAME --config " + config);

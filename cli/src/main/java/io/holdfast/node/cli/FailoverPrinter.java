@@ -17,10 +17,10 @@ import java.util.UUID;
 final class FailoverPrinter {
     private FailoverPrinter() {}
 
-    static String show(PreflightView view) {
+    static String format(PreflightView view) {
         StringBuilder text = new StringBuilder();
         text.append("Pre-flight at ").append(view.node()).append(" (").append(view.site());
-        text.append(", ").append(view.role()).append(Verbose.only(" in epoch " + view.epoch()));
+        text.append(", ").append(view.role()).append(Verbose.ifOn(" in epoch " + view.epoch()));
         text.append("): ").append(view.verdict()).append('\n');
         view.refusals().forEach(r -> text.append("  blocker: ").append(r).append('\n'));
         view.seen().forEach(s -> text.append("  seen:    ").append(s).append('\n'));
@@ -29,8 +29,8 @@ final class FailoverPrinter {
             text.append(" since ").append(CliFormat.time(view.replicationSince()));
         }
         text.append(", last contact ").append(CliFormat.time(view.lastContact())).append('\n');
-        text.append("  resumes: ").append(names(view.goOn())).append('\n');
-        suspended(text, view.suspended());
+        text.append("  resumes: ").append(joinNames(view.goOn())).append('\n');
+        appendSuspended(text, view.suspended());
         view.unmapped()
                 .forEach(i ->
                         text.append("  NO MAPPING ")
@@ -38,45 +38,45 @@ final class FailoverPrinter {
                                 .append(": ")
                                 .append(i.refusal())
                                 .append('\n'));
-        text.append(losses(view.lossLedger()));
+        text.append(formatLosses(view.lossLedger()));
         return text.toString();
     }
 
-    static String show(FailoverView view) {
+    static String format(FailoverView view) {
         StringBuilder text = new StringBuilder();
         text.append("Failover done");
-        text.append(Verbose.only(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
+        text.append(Verbose.ifOn(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
         text.append(": the site is active after ");
         text.append(CliFormat.millis(view.writableMillis())).append('\n');
-        steps(text, view.steps());
-        rewritten(text, view.rewritten());
-        text.append("  resumes: ").append(names(view.goOn())).append('\n');
-        suspended(text, view.suspended());
-        text.append(losses(view.lossLedger()));
+        appendSteps(text, view.steps());
+        appendIdentifiers(text, view.rewritten());
+        text.append("  resumes: ").append(joinNames(view.goOn())).append('\n');
+        appendSuspended(text, view.suspended());
+        text.append(formatLosses(view.lossLedger()));
         return text.toString();
     }
 
-    static String show(SwitchoverView view) {
+    static String format(SwitchoverView view) {
         StringBuilder text = new StringBuilder();
         text.append("Switchover done: ").append(view.from()).append(" -> ").append(view.to());
-        text.append(Verbose.only(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
+        text.append(Verbose.ifOn(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
         text.append("; nothing acknowledged was lost\n");
-        steps(text, view.steps());
-        rewritten(text, view.rewritten());
+        appendSteps(text, view.steps());
+        appendIdentifiers(text, view.rewritten());
         if (!view.resumed().isEmpty()) {
-            text.append("  resumed: ").append(names(view.resumed())).append('\n');
+            text.append("  resumed: ").append(joinNames(view.resumed())).append('\n');
         }
-        suspended(text, view.suspended());
+        appendSuspended(text, view.suspended());
         return text.toString();
     }
 
-    static String show(LossLedgerView view) {
+    static String format(LossLedgerView view) {
         boolean noFailover = view.epoch() == null && view.unknownSince() == null;
-        return noFailover && view.entries().isEmpty() ? "Loss ledger: empty\n" : losses(view);
+        return noFailover && view.entries().isEmpty() ? "Loss ledger: empty\n" : formatLosses(view);
     }
 
     /** Formats a lost site's ledger. Never calls it empty, since that site may have done work unknown here. */
-    private static String losses(LossLedgerView view) {
+    private static String formatLosses(LossLedgerView view) {
         StringBuilder text = new StringBuilder("Loss ledger");
         if (view.epoch() != null && Verbose.isOn()) {
             text.append(" of epoch ").append(view.epoch());
@@ -118,7 +118,7 @@ final class FailoverPrinter {
         return text.append(table.isEmpty() ? "" : table.toString()).toString();
     }
 
-    static String show(ReconcileView view) {
+    static String format(ReconcileView view) {
         if (view.state().equals("NONE")) {
             return "Nothing to reconcile.\n";
         }
@@ -149,7 +149,7 @@ final class FailoverPrinter {
                     m.clientName(),
                     CliFormat.time(m.backupTime()),
                     CliFormat.bytes(m.sizeBytes()),
-                    JobCommandSupport.protection(m.protection()),
+                    JobCommandSupport.formatProtection(m.protection()),
                     m.dataPiece());
         }
         text.append(merged.isEmpty() ? "" : merged.toString());
@@ -166,7 +166,7 @@ final class FailoverPrinter {
                                 .append(c.ours())
                                 .append(" here; verify both\n"));
         view.allNotes().forEach(note -> text.append("  ").append(note).append('\n'));
-        text.append(settings(view.settings()));
+        text.append(formatSettings(view.settings()));
         ReconcileView.Signature signature = view.signature();
         if (view.needsSignature()) {
             text.append("  NOT SIGNED: a switchover waits for it. Apply what you want with ");
@@ -180,7 +180,7 @@ final class FailoverPrinter {
     }
 
     /** Formats the settings that the returned site had changed, with their differences. */
-    static String settings(List<ReconcileView.Setting> settings) {
+    static String formatSettings(List<ReconcileView.Setting> settings) {
         CliFormat.Table table = new CliFormat.Table("SETTING", "TYPE", "CLASS", "ITEM", "DETAIL");
         for (ReconcileView.Setting s : settings) {
             table.row(s.resource(), s.type(), s.classification(), s.item().toString(), s.detail());
@@ -203,15 +203,15 @@ final class FailoverPrinter {
         return table.isEmpty() ? "" : table.toString();
     }
 
-    private static void steps(StringBuilder text, List<StepView> steps) {
+    private static void appendSteps(StringBuilder text, List<StepView> steps) {
         CliFormat.Table table = new CliFormat.Table("  STEP", ">TIME", "");
         for (StepView step : steps) {
             table.row("  " + step.name(), CliFormat.millis(step.millis()), step.detail());
         }
-        text.append(Verbose.only(table.toString())); // the steps were shown as progress
+        text.append(Verbose.ifOn(table.toString())); // the steps were shown as progress
     }
 
-    private static void rewritten(StringBuilder text, List<IdentifierView> identifiers) {
+    private static void appendIdentifiers(StringBuilder text, List<IdentifierView> identifiers) {
         if (!Verbose.isOn()) {
             long usable = identifiers.stream().filter(one -> one.physical() != null).count();
             text.append(
@@ -229,14 +229,14 @@ final class FailoverPrinter {
         }
     }
 
-    private static void suspended(StringBuilder text, List<SuspendedView> suspended) {
+    private static void appendSuspended(StringBuilder text, List<SuspendedView> suspended) {
         for (SuspendedView s : suspended) {
             text.append("  SUSPENDED ").append(s.name()).append(": ");
             text.append(s.reason()).append('\n');
         }
     }
 
-    private static String names(List<String> names) {
+    private static String joinNames(List<String> names) {
         return names.isEmpty() ? "nobody" : String.join(", ", names);
     }
 }

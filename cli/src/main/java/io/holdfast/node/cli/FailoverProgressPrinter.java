@@ -18,7 +18,7 @@ final class FailoverProgressPrinter {
 
     private final UUID operation;
     private final CommandOutput output;
-    private int told;
+    private int printedSteps;
 
     FailoverProgressPrinter(UUID operation, CommandOutput output) {
         this.operation = operation;
@@ -31,17 +31,17 @@ final class FailoverProgressPrinter {
      * @param node the node that receives the request
      * @param steps extracts the steps from the response
      */
-    <T> T tellDuring(NodeApi node, Supplier<T> request, Function<T, List<StepView>> steps) {
+    <T> T runWithProgress(NodeApi node, Supplier<T> request, Function<T, List<StepView>> steps) {
         Watch watch = new Watch(node);
-        Thread poller = Thread.ofVirtual().name("move-steps").start(watch::poll);
+        Thread poller = Thread.ofVirtual().name("move-steps").start(watch::pollUntilInterrupted);
         try {
             T answer = request.get();
-            watch.tell(steps.apply(answer));
+            watch.printNewSteps(steps.apply(answer));
             return answer;
         } catch (ApiException e) {
             switch (e.kind()) {
                 // The node responded, so it can report all steps up to the failure.
-                case REFUSED, STALE_EPOCH, FAILED -> watch.look();
+                case REFUSED, STALE_EPOCH, FAILED -> watch.pollOnce();
                 case UNAVAILABLE, UNKNOWN, NOT_FOUND, USAGE -> {}
             }
             throw e;
@@ -54,48 +54,49 @@ final class FailoverProgressPrinter {
     /** Polls one node until closed, and prints nothing afterwards. */
     private final class Watch {
         private final NodeApi node;
-        private final CommandOutput.Progress line = output.progress();
+        private final CommandOutput.Progress progress = output.progress();
         private boolean closed;
 
         Watch(NodeApi node) {
             this.node = node;
         }
 
-        void poll() {
+        void pollUntilInterrupted() {
             try {
                 while (true) {
                     Thread.sleep(POLL_MILLIS);
-                    look();
+                    pollOnce();
                 }
             } catch (InterruptedException e) {
                 // The request has ended.
             }
         }
 
-        void look() {
+        void pollOnce() {
             try {
                 MoveView move = node.move(operation);
-                tell(move.steps());
-                show(move);
+                printNewSteps(move.steps());
+                showCurrentStep(move);
             } catch (RuntimeException e) {
                 // The operation has not begun, or the node is unreachable. The request reports any
                 // error.
             }
         }
 
-        void tell(List<StepView> steps) {
+        void printNewSteps(List<StepView> steps) {
             synchronized (FailoverProgressPrinter.this) {
-                for (; !closed && told < steps.size(); told++) {
-                    StepView step = steps.get(told);
-                    line.note("  " + step.title() + " ... " + CliFormat.millis(step.millis()));
+                for (; !closed && printedSteps < steps.size(); printedSteps++) {
+                    StepView step = steps.get(printedSteps);
+                    progress.note("  " + step.title() + " ... " + CliFormat.millis(step.millis()));
                 }
             }
         }
 
-        private void show(MoveView move) {
+        private void showCurrentStep(MoveView move) {
             synchronized (FailoverProgressPrinter.this) {
                 if (!closed && !move.doing().isEmpty()) {
-                    line.show("  " + move.doing() + " ... " + CliFormat.millis(move.doingMillis()));
+                    progress.show(
+                            "  " + move.doing() + " ... " + CliFormat.millis(move.doingMillis()));
                 }
             }
         }
@@ -103,7 +104,7 @@ final class FailoverProgressPrinter {
         void close() {
             synchronized (FailoverProgressPrinter.this) {
                 closed = true;
-                line.close();
+                progress.close();
             }
         }
     }

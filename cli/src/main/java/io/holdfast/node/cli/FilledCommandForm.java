@@ -16,24 +16,24 @@ import java.util.stream.Collectors;
 public final class FilledCommandForm {
 
     // Parsed or listed data takes about a hundred times its size on the server's heap.
-    private static final int MOST_FILE_CHARS = 256_000;
-    private static final int MOST_CHARS = 64_000;
-    private static final int MOST_VALUES = 1_000;
-    private static final int MOST_LISTED = 5_000;
+    private static final int MAX_FILE_CHARS = 256_000;
+    private static final int MAX_FIELD_CHARS = 64_000;
+    private static final int MAX_VALUES = 1_000;
+    private static final int MAX_LIST_LIMIT = 5_000;
 
     /**
      * Passed to every command that has them: users could not fetch folders written on the server, and an upgrade may only be
      * planned.
      */
-    private static final List<String> ALWAYS = List.of("--invite", "--check");
+    private static final List<String> FORCED_OPTIONS = List.of("--invite", "--check");
 
     /** One option or parameter; a flag has no value. */
     private record Given(FormField input, String value) {}
 
     private final CommandFormSpec command;
-    private final List<Given> given = new ArrayList<>();
+    private final List<Given> fieldValues = new ArrayList<>();
     private final Map<String, String> files = new HashMap<>();
-    private final Map<String, String> shown = new HashMap<>();
+    private final Map<String, String> nonSecretValues = new HashMap<>();
 
     /**
      * Keeps only the values for which the form has a field.
@@ -46,9 +46,10 @@ public final class FilledCommandForm {
         for (FormField input : command.inputs()) {
             String value = values.get(input.key());
             if (value != null) {
-                words(input, value).forEach(word -> given.add(new Given(input, word)));
+                toArgumentValues(input, value)
+                        .forEach(word -> fieldValues.add(new Given(input, word)));
                 if (input.form() != FormField.Form.SECRET) {
-                    shown.put(input.key(), value);
+                    nonSecretValues.put(input.key(), value);
                 }
             }
         }
@@ -59,23 +60,25 @@ public final class FilledCommandForm {
      *
      * @throws IllegalArgumentException if the command is not offered, or has no field for one of the values
      */
-    public static FilledCommandForm of(String words, Map<String, String> values) {
+    public static FilledCommandForm of(String commandName, Map<String, String> values) {
         CommandFormSpec command =
-                CommandFormSpec.find(words)
-                        .orElseThrow(() -> new IllegalArgumentException("Not offered: " + words));
+                CommandFormSpec.find(commandName)
+                        .orElseThrow(
+                                () -> new IllegalArgumentException("Not offered: " + commandName));
         if (!command.inputs().stream().map(FormField::key).toList().containsAll(values.keySet())) {
-            throw new IllegalArgumentException(words + " does not take all of " + values.keySet());
+            throw new IllegalArgumentException(
+                    commandName + " does not take all of " + values.keySet());
         }
         return new FilledCommandForm(command, values);
     }
 
-    private List<String> words(FormField input, String value) {
+    private List<String> toArgumentValues(FormField input, String value) {
         if (value.isBlank()) {
-            boolean takesAway =
-                    command.edits()
-                            && command.kind().orElseThrow().fields().stream()
+            boolean clearsField =
+                    command.editsResource()
+                            && command.resourceType().orElseThrow().fields().stream()
                                     .anyMatch(f -> f.option().equals(input.option()));
-            return takesAway ? List.of("") : List.of();
+            return clearsField ? List.of("") : List.of();
         }
         return switch (input.form()) {
             case TEXT, TRUTH -> List.of(value);
@@ -92,19 +95,20 @@ public final class FilledCommandForm {
         };
     }
 
-    public CommandFormSpec offer() {
+    public CommandFormSpec spec() {
         return command;
     }
 
     /** Returns the entered values, without secrets. */
     public Map<String, String> values() {
-        return Map.copyOf(shown);
+        return Map.copyOf(nonSecretValues);
     }
 
     /** Returns the required fields that have no value. */
-    public List<FormField> missing() {
+    public List<FormField> missingFields() {
         return command.inputs().stream()
-                .filter(i -> i.required() && given.stream().noneMatch(g -> g.input().equals(i)))
+                .filter(i ->
+                        i.required() && fieldValues.stream().noneMatch(g -> g.input().equals(i)))
                 .toList();
     }
 
@@ -113,44 +117,44 @@ public final class FilledCommandForm {
      *
      * @throws ApiException USAGE otherwise
      */
-    public void check() {
-        if (!missing().isEmpty()) {
+    public void validate() {
+        if (!missingFields().isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Required: "
-                            + missing().stream()
+                            + missingFields().stream()
                                     .map(FormField::label)
                                     .collect(Collectors.joining(", "))
                             + ".",
                     "Fill it in.");
         }
-        requireAtMost(given.size(), MOST_VALUES, "values");
+        requireAtMost(fieldValues.size(), MAX_VALUES, "values");
         requireAtMost(
-                given.stream().mapToInt(g -> g.value().length()).sum(),
-                MOST_CHARS,
+                fieldValues.stream().mapToInt(g -> g.value().length()).sum(),
+                MAX_FIELD_CHARS,
                 "characters in the fields");
         requireAtMost(
                 files.values().stream().mapToInt(String::length).sum(),
-                MOST_FILE_CHARS,
+                MAX_FILE_CHARS,
                 "characters in a file");
-        String limit = shown.getOrDefault("limit", "");
+        String limit = nonSecretValues.getOrDefault("limit", "");
         requireAtMost(
                 limit.matches("[0-9]{0,8}") ? Integer.parseInt("0" + limit) : Integer.MAX_VALUE,
-                MOST_LISTED,
+                MAX_LIST_LIMIT,
                 "as a limit, in digits");
     }
 
-    private static void requireAtMost(int found, int most, String what) {
-        if (found > most) {
+    private static void requireAtMost(int found, int max, String what) {
+        if (found > max) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
-                    "The console takes at most " + CliFormat.count(most) + " " + what + ".",
+                    "The console takes at most " + CliFormat.count(max) + " " + what + ".",
                     "For more, run the command in a shell.");
         }
     }
 
     /** Returns the equivalent shell command. Secrets appear only as file names. */
-    public String line() {
+    public String shellCommand() {
         return "holdfast "
                 + arguments(List.of(), true).stream()
                         .map(TerminalEscaper::quoted)
@@ -163,8 +167,8 @@ public final class FilledCommandForm {
     }
 
     /** Returns the keys of the fields that have a value. */
-    Set<String> keys() {
-        return given.stream().map(g -> g.input().key()).collect(Collectors.toSet());
+    Set<String> filledKeys() {
+        return fieldValues.stream().map(g -> g.input().key()).collect(Collectors.toSet());
     }
 
     /**
@@ -173,26 +177,26 @@ public final class FilledCommandForm {
      * @param extraOptions options added by the runner
      * @param forShell whether to format them as a user would type them, escaping {@code @FILE} expansion
      */
-    List<String> arguments(List<String> more, boolean typed) {
+    List<String> arguments(List<String> extraOptions, boolean forShell) {
         List<String> parameters = new ArrayList<>();
-        List<String> options = new ArrayList<>(more);
-        for (Given one : given) {
+        List<String> options = new ArrayList<>(extraOptions);
+        for (Given one : fieldValues) {
             String option = one.input().option();
             String value = one.value();
             if (option.isEmpty()) {
-                parameters.add(typed && value.startsWith("@") ? "@" + value : value);
+                parameters.add(forShell && value.startsWith("@") ? "@" + value : value);
             } else if (one.input().form() == FormField.Form.FLAG) {
                 options.add(option);
-            } else if (typed && !value.startsWith("-") && !value.startsWith("@")) {
+            } else if (forShell && !value.startsWith("-") && !value.startsWith("@")) {
                 options.addAll(List.of(option, value));
             } else {
                 options.add(option + "=" + value);
             }
         }
-        ALWAYS.stream().filter(command::has).forEach(options::add);
-        List<String> all = new ArrayList<>(List.of(command.words().split(" ", -1)));
+        FORCED_OPTIONS.stream().filter(command::hasOption).forEach(options::add);
+        List<String> all = new ArrayList<>(List.of(command.commandName().split(" ", -1)));
         if (parameters.isEmpty()
-                || (typed && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
+                || (forShell && parameters.stream().noneMatch(p -> p.startsWith("-")))) {
             all.addAll(parameters);
             all.addAll(options);
         } else {

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
             "         holdfast find '*.xlsx' --client hr --at yesterday"
         })
 final class FindCommand extends ApiCommand {
-    private static final Duration PAUSE = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     @Parameters(
             index = "0",
@@ -66,20 +66,20 @@ final class FindCommand extends ApiCommand {
             defaultValue = "30",
             description =
                     "How long to wait for agents that are still indexing. Default: ${DEFAULT-VALUE}.")
-    private long patience;
+    private long indexWaitSeconds;
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
     private boolean withoutAgent;
 
-    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
 
     @Override
-    boolean readsBackupsItself() {
-        return withoutAgent || reading.excludeAgent();
+    boolean readsBackupsLocally() {
+        return withoutAgent || readOptions.requiresLocalRead();
     }
 
     @Override
-    int runItself(CommandOutput output) throws Exception {
+    int runLocally(CommandOutput output) throws Exception {
         if (limit < 1 || limit > FileNameSearchPattern.MAX_PATHS) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -87,17 +87,17 @@ final class FindCommand extends ApiCommand {
                     "Give 1 to " + FileNameSearchPattern.MAX_PATHS + ".");
         }
         ManifestSearch search = new ManifestSearch(new FileNameSearchPattern(pattern));
-        try (BackupReader backups = reading.open(options, output);
+        try (BackupReader backups = readOptions.open(options, output);
                 CommandOutput.Progress progress = output.progress()) {
             for (List<PieceView> own :
-                    backups.all(client).stream()
+                    backups.listBackups(client).stream()
                             .collect(Collectors.groupingBy(PieceView::client))
                             .values()) {
                 search.searchClient(
                         at == null
                                 ? own
                                 : BackupQuery.at(Instant.now())
-                                        .until(TimeOptions.micros(at))
+                                        .until(TimeOptions.latestBackupMicros(at))
                                         .downToWhole(own, PieceView::facts),
                         backup -> {
                             PieceReader piece = backups.open(backup);
@@ -109,37 +109,41 @@ final class FindCommand extends ApiCommand {
                         });
             }
         }
-        return show(search.view(limit), output);
+        return printResult(search.results(limit), output);
     }
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         FindApi.Search search =
                 new FindApi.Search(
-                        pattern, false, client, at == null ? null : TimeOptions.micros(at), limit);
+                        pattern,
+                        false,
+                        client,
+                        at == null ? null : TimeOptions.latestBackupMicros(at),
+                        limit);
         long began = System.nanoTime();
-        long end = began + TimeUnit.SECONDS.toNanos(patience);
+        long end = began + TimeUnit.SECONDS.toNanos(indexWaitSeconds);
         FoundView found = cluster.read(api -> api.find(search));
         try (CommandOutput.Progress progress = output.progress()) {
             while (!found.gapsOf(FoundView.Cause.INDEXING).isEmpty() && System.nanoTime() < end) {
-                progress.show(line(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
+                progress.show(formatGap(found.gapsOf(FoundView.Cause.INDEXING).getFirst()));
                 // Back off, since each search slows down the indexing.
-                Thread.sleep(PAUSE.plusNanos((System.nanoTime() - began) / 10));
+                Thread.sleep(POLL_INTERVAL.plusNanos((System.nanoTime() - began) / 10));
                 found = cluster.read(api -> api.find(search));
             }
         }
-        return show(found, output);
+        return printResult(found, output);
     }
 
-    private static int show(FoundView found, CommandOutput output) {
-        output.result(found, text(found));
+    private static int printResult(FoundView found, CommandOutput output) {
+        output.result(found, formatResult(found));
         if (!found.gaps().isEmpty()) {
             return ExitCode.INCOMPLETE;
         }
         return found.hits().isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
 
-    private static String text(FoundView found) {
+    private static String formatResult(FoundView found) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         "MODIFIED", ">SIZE", ">VERSIONS", "LAST BACKUP WITH IT", "PATH");
@@ -165,12 +169,12 @@ final class FindCommand extends ApiCommand {
                                 : ".\n");
         if (!found.gaps().isEmpty()) {
             text.append("Not everything was searched:\n");
-            found.gaps().forEach(gap -> text.append("  ").append(line(gap)).append('\n'));
+            found.gaps().forEach(gap -> text.append("  ").append(formatGap(gap)).append('\n'));
         }
         return text.toString();
     }
 
-    private static String line(FoundView.Gap gap) {
+    private static String formatGap(FoundView.Gap gap) {
         return gap.client() + ": " + gap.message() + ".";
     }
 }

@@ -21,11 +21,11 @@ public record FormField(
         String help,
         String pattern,
         boolean required,
-        boolean lesser,
+        boolean advanced,
         List<String> choices,
-        String names) {
+        String referencedType) {
     /** The key of the field that takes a comma-separated list of roles. */
-    public static final String ROLES = "role";
+    public static final String ROLES_KEY = "role";
 
     public FormField {
         choices = List.copyOf(choices);
@@ -52,7 +52,7 @@ public record FormField(
         return key.endsWith("passphrase-file");
     }
 
-    public boolean isTicked() {
+    public boolean isCheckbox() {
         return form == Form.FLAG || form == Form.TRUTH;
     }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /** Builds form fields from picocli's model of a command and the hints in {@code offers.txt}. Pure. */
 final class FormFieldFactory {
     /** Options that a web user must not control: the caller's identity, paths on the server, and prompts and output. */
-    private static final Set<String> NEVER =
+    private static final Set<String> EXCLUDED_OPTIONS =
             Set.of(
                     "context",
                     "config",
@@ -32,15 +32,16 @@ final class FormFieldFactory {
                     "json",
                     "help");
 
-    private static final Pattern OF_A_TERMINAL =
+    private static final Pattern TERMINAL_ONLY_PATTERN =
             Pattern.compile(
                     "--("
-                            + String.join("|", NEVER)
+                            + String.join("|", EXCLUDED_OPTIONS)
                             + ")\\b|Default: ask|is asked for|standard input|''|^Its name or id|^See: |^May be repeated");
-    private static final Pattern SECRET =
+    private static final Pattern SECRET_OPTION_PATTERN =
             Pattern.compile(".*(passphrase|password|secret|key)-file");
-    private static final Pattern CAPITALS = Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
-    private static final Set<String> NAMED =
+    private static final Pattern ACRONYM_PATTERN =
+            Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
+    private static final Set<String> REFERENCE_TYPES =
             Set.of(
                     "client",
                     "group",
@@ -53,23 +54,23 @@ final class FormFieldFactory {
                     "node");
 
     /** A form with at most this many fields shows none as advanced. */
-    private static final int FEW = 3;
+    private static final int MAX_SHORT_FORM_FIELDS = 3;
 
     private record Hint(String label, String values) {}
 
-    private final CommandFormSpec offer;
+    private final CommandFormSpec formSpec;
     private final Map<String, Hint> hints = new LinkedHashMap<>();
 
-    FormFieldFactory(CommandFormSpec offer) {
-        this.offer = offer;
-        for (String hint : offer.hints()) {
+    FormFieldFactory(CommandFormSpec formSpec) {
+        this.formSpec = formSpec;
+        for (String hint : formSpec.hints()) {
             String[] parts = (hint + "::").split("[=:]", -1);
             hints.put(parts[0], new Hint(parts[1], parts[2]));
         }
     }
 
     /** Returns the fields: parameters first, then options with hints, then the other options. */
-    List<FormField> of(CommandSpec command) {
+    List<FormField> fieldsOf(CommandSpec command) {
         List<String> first = List.copyOf(hints.keySet());
         List<ArgSpec> offered =
                 Stream.<ArgSpec>concat(
@@ -82,24 +83,26 @@ final class FormFieldFactory {
                                                                 : first.size())))
                         .filter(a ->
                                 !a.hidden()
-                                        && !NEVER.contains(key(a))
+                                        && !EXCLUDED_OPTIONS.contains(key(a))
                                         && !hints.containsKey("-" + key(a)))
                         .toList();
-        return offered.stream().map(a -> input(a, offered.size() <= FEW)).toList();
+        return offered.stream()
+                .map(a -> toField(a, offered.size() <= MAX_SHORT_FORM_FIELDS))
+                .toList();
     }
 
-    private FormField input(ArgSpec arg, boolean few) {
+    private FormField toField(ArgSpec arg, boolean isShortForm) {
         String key = key(arg);
         Hint hint = hints.getOrDefault(key, new Hint("", ""));
         boolean required = arg.required() && arg.group() == null;
-        FormField.Form form = form(arg);
+        FormField.Form form = inputKind(arg);
         String help =
-                help(arg.description())
+                helpText(arg.description())
                         .replaceFirst("(First line:|^Has) the", "The")
                         .replace("; may be /dev/stdin", "");
         return new FormField(
                 key,
-                option(arg),
+                optionName(arg),
                 form,
                 hint.label().isEmpty() ? label(arg) : hint.label(),
                 key.equals("no-wait")
@@ -107,13 +110,13 @@ final class FormFieldFactory {
                         : form == FormField.Form.LINES ? (help + " One per line.").strip() : help,
                 arg.paramLabel().contains(":") ? arg.paramLabel() : "",
                 required,
-                !(few || required || arg.isPositional() || hints.containsKey(key)),
+                !(isShortForm || required || arg.isPositional() || hints.containsKey(key)),
                 choices(arg, hint),
-                hint.values().startsWith("@") ? hint.values().substring(1) : names(arg));
+                hint.values().startsWith("@") ? hint.values().substring(1) : referencedType(arg));
     }
 
     /** Returns the option's name, or its {@code --no-} form if it is on by default. */
-    private static String option(ArgSpec arg) {
+    private static String optionName(ArgSpec arg) {
         if (!(arg instanceof OptionSpec option)) {
             return "";
         }
@@ -125,12 +128,14 @@ final class FormFieldFactory {
     static String key(ArgSpec arg) {
         return arg instanceof PositionalParamSpec parameter
                 ? Integer.toString(parameter.index().min())
-                : option(arg).replaceFirst("^-+", "");
+                : optionName(arg).replaceFirst("^-+", "");
     }
 
-    private static FormField.Form form(ArgSpec arg) {
+    private static FormField.Form inputKind(ArgSpec arg) {
         if (arg.auxiliaryTypes()[0] == Path.class) {
-            return SECRET.matcher(key(arg)).matches() ? FormField.Form.SECRET : FormField.Form.FILE;
+            return SECRET_OPTION_PATTERN.matcher(key(arg)).matches()
+                    ? FormField.Form.SECRET
+                    : FormField.Form.FILE;
         }
         if (arg.arity().max() == 0) {
             return FormField.Form.FLAG;
@@ -152,12 +157,12 @@ final class FormFieldFactory {
                 : List.of();
     }
 
-    private String names(ArgSpec arg) {
+    private String referencedType(ArgSpec arg) {
         String word = Letters.lower(arg.paramLabel()).replace('_', '-');
-        if (arg.isPositional() && word.equals("name") && !offer.words().endsWith(" add")) {
-            return offer.kind().map(k -> k.type().word()).orElse("");
+        if (arg.isPositional() && word.equals("name") && !formSpec.commandName().endsWith(" add")) {
+            return formSpec.resourceType().map(k -> k.type().word()).orElse("");
         }
-        return NAMED.contains(word) ? word : "";
+        return REFERENCE_TYPES.contains(word) ? word : "";
     }
 
     private static String label(ArgSpec arg) {
@@ -167,18 +172,18 @@ final class FormFieldFactory {
                         .replaceFirst("-file$", "")
                         .replaceFirst("^no-wait$", "do not wait for the end")
                         .replaceAll("[-_]", " ");
-        words = CAPITALS.matcher(words).replaceAll(m -> m.group().toUpperCase(Locale.ROOT));
+        words = ACRONYM_PATTERN.matcher(words).replaceAll(m -> m.group().toUpperCase(Locale.ROOT));
         return Character.toUpperCase(words.charAt(0)) + words.substring(1);
     }
 
     /** Returns a help text without the sentences that only apply in a terminal. */
-    static String help(String[] lines) {
+    static String helpText(String[] lines) {
         return Stream.of(
                         String.join(" ", lines)
                                 .replace("%n", " ")
                                 .replace("%%", "%")
                                 .split("(?<=\\.) +(?=[A-Z])", -1))
-                .filter(sentence -> !OF_A_TERMINAL.matcher(sentence).find())
+                .filter(sentence -> !TERMINAL_ONLY_PATTERN.matcher(sentence).find())
                 .collect(Collectors.joining(" "));
     }
 }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 /** Adds the schedules, policies, groups, clients and holds of a cluster of format 1 to this one. It changes nothing that exists. */
 final class Format1Configuration {
     /** Appended to an imported name that a different resource already has. */
-    private static final String SUFFIX = "-format1";
+    private static final String CONFLICT_SUFFIX = "-format1";
 
     private final ClusterClient cluster;
     private final CommandOutput output;
@@ -34,10 +34,10 @@ final class Format1Configuration {
     private final Consumer<String> warnings;
 
     /** The names in this cluster, by resource type and old name. */
-    private final Map<String, String> names = new HashMap<>();
+    private final Map<String, String> newNames = new HashMap<>();
 
     private final Map<UUID, Resource> clientsByOldId = new HashMap<>();
-    private final Set<UUID> withOldPolicy = new HashSet<>();
+    private final Set<UUID> clientsWithOldPolicy = new HashSet<>();
 
     Format1Configuration(
             ClusterClient cluster,
@@ -50,7 +50,7 @@ final class Format1Configuration {
         this.warnings = warnings;
     }
 
-    void bringOver(List<Resource> old) throws IOException {
+    void importResources(List<Resource> old) throws IOException {
         for (Resource.Type type :
                 List.of(
                         Resource.Type.SCHEDULE,
@@ -68,16 +68,16 @@ final class Format1Configuration {
     }
 
     private void add(Resource old) {
-        Resource wanted = translated(old, old.name());
+        Resource wanted = translate(old, old.name());
         EditableResourceType type = EditableResourceType.of(old.type()).orElseThrow();
         boolean taken =
-                named(old.type(), old.name())
+                findByName(old.type(), old.name())
                         .filter(ours -> !type.words(ours).equals(type.words(wanted)))
                         .isPresent();
-        String name = taken ? old.name() + SUFFIX : old.name();
-        names.put(old.type().word() + " " + old.name(), name);
-        if (named(old.type(), name).isEmpty()) {
-            ResourceView view = ResourceView.of(translated(old, name), 0);
+        String name = taken ? old.name() + CONFLICT_SUFFIX : old.name();
+        newNames.put(old.type().word() + " " + old.name(), name);
+        if (findByName(old.type(), name).isEmpty()) {
+            ResourceView view = ResourceView.of(translate(old, name), 0);
             var _ = cluster.write(api -> api.putResource(view));
             output.note(
                     "Added "
@@ -87,14 +87,14 @@ final class Format1Configuration {
     }
 
     private void addClient(Resource old) throws IOException {
-        Resource wanted = translated(old, old.name());
-        Resource client = named(Resource.Type.CLIENT, old.name()).orElse(null);
+        Resource wanted = translate(old, old.name());
+        Resource client = findByName(Resource.Type.CLIENT, old.name()).orElse(null);
         if (client == null) {
             ResourceView view =
                     ResourceView.of(
                             EscrowedClientSecrets.recorded(
                                     wanted,
-                                    AgentEnroller.unlock(
+                                    AgentEnroller.unlockKeys(
                                             cluster,
                                             wanted,
                                             passphrase,
@@ -115,7 +115,7 @@ final class Format1Configuration {
         clientsByOldId.put(old.id(), client);
         String group = ClientResource.of(wanted).group();
         if (ClientResource.of(client).group().equals(group)) {
-            withOldPolicy.add(client.id());
+            clientsWithOldPolicy.add(client.id());
         } else {
             output.note(
                     "Client "
@@ -128,12 +128,14 @@ final class Format1Configuration {
     }
 
     /** Copies an old resource with a new id, mapping its references to this cluster's resources. */
-    private Resource translated(Resource old, String name) {
+    private Resource translate(Resource old, String name) {
         Map<String, String> info = new HashMap<>(old.info());
-        info.replaceAll((field, value) -> names.getOrDefault(field + " " + value, value));
+        info.replaceAll((field, value) -> newNames.getOrDefault(field + " " + value, value));
         info.replace("zone", "Z", "UTC");
-        info.computeIfPresent("device", (_, device) -> sameOrOldest(Resource.Type.DEVICE, device));
-        info.computeIfPresent("domainKey", (_, key) -> sameOrOldest(Resource.Type.DOMAIN_KEY, key));
+        info.computeIfPresent(
+                "device", (_, device) -> existingNameOrOldest(Resource.Type.DEVICE, device));
+        info.computeIfPresent(
+                "domainKey", (_, key) -> existingNameOrOldest(Resource.Type.DOMAIN_KEY, key));
         return new Resource(
                 JobCommandSupport.newId(),
                 old.domain(),
@@ -141,14 +143,15 @@ final class Format1Configuration {
                 name,
                 old.type(),
                 info,
-                old.catalog().filter(catalog -> named(Resource.Type.CATALOG, catalog).isPresent()),
+                old.catalog()
+                        .filter(catalog -> findByName(Resource.Type.CATALOG, catalog).isPresent()),
                 old.optional());
     }
 
-    private String sameOrOldest(Resource.Type type, String name) {
+    private String existingNameOrOldest(Resource.Type type, String name) {
         String chosen =
-                named(type, name)
-                        .or(() -> all(type).min(Comparator.comparing(Resource::id)))
+                findByName(type, name)
+                        .or(() -> fetchResources(type).min(Comparator.comparing(Resource::id)))
                         .map(Resource::name)
                         .orElse(name);
         if (!chosen.equals(name)) {
@@ -164,23 +167,23 @@ final class Format1Configuration {
         return chosen;
     }
 
-    private Optional<Resource> named(Resource.Type type, String name) {
-        return all(type).filter(one -> one.name().equals(name)).findFirst();
+    private Optional<Resource> findByName(Resource.Type type, String name) {
+        return fetchResources(type).filter(one -> one.name().equals(name)).findFirst();
     }
 
-    private Stream<Resource> all(Resource.Type type) {
+    private Stream<Resource> fetchResources(Resource.Type type) {
         return cluster.read(api -> api.resources(type.word())).stream()
                 .map(ResourceView::toResource);
     }
 
     /** Returns this cluster's client for an old one. A client that the old cluster had removed is looked up by name. */
-    Optional<Resource> client(UUID oldId, String oldName) {
+    Optional<Resource> findClient(UUID oldId, String oldName) {
         return Optional.ofNullable(clientsByOldId.get(oldId))
-                .or(() -> named(Resource.Type.CLIENT, oldName));
+                .or(() -> findByName(Resource.Type.CLIENT, oldName));
     }
 
     boolean hasOldPolicy(Resource client) {
-        return withOldPolicy.contains(client.id());
+        return clientsWithOldPolicy.contains(client.id());
     }
 
     /** Places the holds that are not there yet, and returns those whose backup or client is missing. */

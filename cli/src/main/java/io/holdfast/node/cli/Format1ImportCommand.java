@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast import holdfast-1 /srv/old-cluster"})
 final class Format1ImportCommand extends ImportCommand.Base {
     /** A backup that keeps its old policy must be exempt from expiry only until its holds are placed. */
-    private static final Duration UNTIL_HELD = Duration.ofDays(1);
+    private static final Duration EXPIRY_GRACE = Duration.ofDays(1);
 
     @Parameters(
             index = "0",
@@ -45,15 +45,15 @@ final class Format1ImportCommand extends ImportCommand.Base {
     int run(ClusterClient cluster, char[] passphrase, CommandOutput output)
             throws IOException, InterruptedException {
         try (Format1Cluster old = Format1Cluster.open(folder)) {
-            List<Format1Cluster.Backup> backups = backups(old, passphrase);
+            List<Format1Cluster.Backup> backups = unlockBackups(old, passphrase);
             BackupImporter importer = new BackupImporter(cluster, output, passphrase);
             Format1Configuration configuration =
                     new Format1Configuration(cluster, output, passphrase, importer::warn);
-            configuration.bringOver(old.resources());
+            configuration.importResources(old.resources());
             Map<UUID, UUID> newIds = new HashMap<>();
             for (Format1Cluster.Backup backup : backups) {
                 Resource client =
-                        configuration.client(backup.client(), backup.clientName()).orElse(null);
+                        configuration.findClient(backup.client(), backup.clientName()).orElse(null);
                 if (client == null) {
                     importer.warn(
                             "Backup "
@@ -63,11 +63,11 @@ final class Format1ImportCommand extends ImportCommand.Base {
                                     + ", and run this again.");
                     continue;
                 }
-                importer.add(
+                importer.importBackup(
                                 client,
                                 backup.content(),
                                 configuration.hasOldPolicy(client)
-                                        ? UNTIL_HELD
+                                        ? EXPIRY_GRACE
                                         : Duration.ofDays(keepDays),
                                 backup.expiryMicros())
                         .ifPresent(id -> newIds.put(backup.piece(), id));
@@ -93,11 +93,11 @@ final class Format1ImportCommand extends ImportCommand.Base {
         }
     }
 
-    private List<Format1Cluster.Backup> backups(Format1Cluster old, char[] ours)
+    private List<Format1Cluster.Backup> unlockBackups(Format1Cluster old, char[] currentPassphrase)
             throws IOException {
         char[] passphrase =
                 oldPassphraseFile == null
-                        ? ours.clone()
+                        ? currentPassphrase.clone()
                         : PassphraseReader.read(oldPassphraseFile, false);
         try {
             return PassphraseSpellings.open(passphrase, old::backups);

@@ -22,22 +22,22 @@ final class GcCommand extends ApiCommand {
     private boolean dryRun;
 
     @Option(names = "--pieces", description = "With --dry-run: also every backup.")
-    private boolean pieces;
+    private boolean listBackups;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         if (dryRun) {
             GcPlanView plan = cluster.write(api -> api.gcPlan());
-            output.result(plan, show(plan, pieces));
+            output.result(plan, format(plan, listBackups));
             boolean all = plan.stores().stream().allMatch(s -> s.problem().isEmpty());
             return all ? ExitCode.DONE : ExitCode.FAILED;
         }
-        if (pieces) {
+        if (listBackups) {
             throw new CliException(
                     ExitCode.USAGE, "--pieces needs --dry-run.", "See: holdfast gc --help.");
         }
         GcView view = cluster.write(api -> api.collect());
-        output.result(view, show(view));
+        output.result(view, format(view));
         return ExitCode.DONE;
     }
 
@@ -50,14 +50,14 @@ final class GcCommand extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             GcView view = cluster.write(api -> api.gc());
-            output.result(view, show(view));
+            output.result(view, format(view));
             return ExitCode.DONE;
         }
     }
 
-    private static final int RUNS = 12;
+    private static final int MAX_RUNS_SHOWN = 12;
 
-    static String show(GcView view) {
+    static String format(GcView view) {
         StringBuilder text = new StringBuilder();
         text.append(CliFormat.count(view.expired()))
                 .append(" expired backups are not yet confirmed deleted everywhere, ")
@@ -111,7 +111,10 @@ final class GcCommand extends ApiCommand {
                 new CliFormat.Table(
                         "BEGAN", "SITE", "STORE", "WORK", "OUTCOME", ">CHUNKS", ">BYTES", "WHY");
         List<GcView.Run> newest =
-                view.runs().subList(Math.max(0, view.runs().size() - RUNS), view.runs().size());
+                view.runs()
+                        .subList(
+                                Math.max(0, view.runs().size() - MAX_RUNS_SHOWN),
+                                view.runs().size());
         for (GcView.Run run : newest) {
             runs.row(
                     CliFormat.time(run.began()),
@@ -126,7 +129,7 @@ final class GcCommand extends ApiCommand {
         return text + (runs.isEmpty() ? "" : "\n" + runs);
     }
 
-    static String show(GcPlanView plan, boolean pieces) {
+    static String format(GcPlanView plan, boolean listBackups) {
         List<String> parts = new ArrayList<>();
         for (GcPlanView.Store store : plan.stores()) {
             StringBuilder text =
@@ -162,7 +165,7 @@ final class GcCommand extends ApiCommand {
                                         CliFormat.bytes(cost.bytesWritten()),
                                         CliFormat.bytes(cost.bytesFreed())));
             }
-            if (pieces) {
+            if (listBackups) {
                 CliFormat.Table table =
                         new CliFormat.Table("BACKUP", "STAYS", ">BYTES", ">OWN", "WHY");
                 for (GcPlanView.Piece piece : store.pieces()) {

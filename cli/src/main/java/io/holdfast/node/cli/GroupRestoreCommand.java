@@ -69,14 +69,14 @@ final class GroupRestoreCommand extends ApiCommand {
             paramLabel = "GROUP",
             description =
                     "The reference devices; the newest backup of each is used, unless --piece or --at says another.")
-    private String from = "";
+    private String referenceGroup = "";
 
     @Option(
             names = "--to",
             required = true,
             paramLabel = "GROUP",
             description = "The devices whose settings are replaced.")
-    private String to = "";
+    private String targetGroup = "";
 
     @Option(
             names = "--match",
@@ -97,13 +97,13 @@ final class GroupRestoreCommand extends ApiCommand {
             paramLabel = "BACKUP",
             description =
                     "A backup of a reference device whose settings you have seen, and want sent; its whole id. May be repeated.")
-    private List<UUID> seen = List.of();
+    private List<UUID> confirmedBackups = List.of();
 
     @Option(
             names = "--lines",
             description =
                     "Show the lines that differ from what the group was given last, secrets too. Needs the passphrase, also in a dry run. Default: at a terminal, but not in a dry run.")
-    private boolean lines;
+    private boolean showLines;
 
     @Option(
             names = {"-n", "--dry-run"},
@@ -124,7 +124,7 @@ final class GroupRestoreCommand extends ApiCommand {
             defaultValue = "true",
             fallbackValue = "true",
             description = "Wait for the outcome. Default: yes.")
-    private boolean waits;
+    private boolean shouldWait;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
@@ -141,12 +141,13 @@ final class GroupRestoreCommand extends ApiCommand {
                 TimeSpan.parse(retryFor != null ? retryFor : dryRun ? "0s" : "10m").toSeconds();
         List<ResourceView> clients =
                 cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
-        List<Resource> models = devices(clients, from, TagRule.MOST_REFERENCES);
-        List<Resource> devices = devices(clients, to, GroupPlan.MOST_DEVICES);
-        List<PieceView> pieces = pieces(cluster, models);
+        List<Resource> referenceDevices =
+                devicesInGroup(clients, referenceGroup, TagRule.MOST_REFERENCES);
+        List<Resource> devices = devicesInGroup(clients, targetGroup, GroupPlan.MOST_DEVICES);
+        List<PieceView> pieces = selectBackups(cluster, referenceDevices);
         List<TagRule> rules =
-                rules(
-                        models.stream().map(Resource::name).toList(),
+                buildRules(
+                        referenceDevices.stream().map(Resource::name).toList(),
                         pieces.stream().map(GroupRestoreCommand::tag).toList(),
                         matches);
         for (int i = 0; i < pieces.size(); i++) {
@@ -154,7 +155,7 @@ final class GroupRestoreCommand extends ApiCommand {
             output.note(
                     "Reference %s, as of %s%s: %s"
                             .formatted(
-                                    models.get(i).name(),
+                                    referenceDevices.get(i).name(),
                                     CliFormat.time(piece.backupTime()),
                                     piece.protection() == Protection.UNPROTECTED
                                             ? " (not at the other site)"
@@ -162,7 +163,8 @@ final class GroupRestoreCommand extends ApiCommand {
                                     tag(piece)));
         }
 
-        List<Reference> roots = dryRun && !lines ? List.of() : reviewed(cluster, pieces, output);
+        List<Reference> roots =
+                dryRun && !showLines ? List.of() : reviewChanges(cluster, pieces, output);
         UUID id = JobCommandSupport.newId();
         GroupRestoreOrderCrypto.Maker maker =
                 new GroupRestoreOrderCrypto.Maker(id, new SecureRandom());
@@ -175,14 +177,14 @@ final class GroupRestoreCommand extends ApiCommand {
         GroupPlan plan =
                 new GroupPlan(
                         id,
-                        from,
-                        to,
+                        referenceGroup,
+                        targetGroup,
                         pieces.stream().map(PieceView::piece).toList(),
                         at != null,
                         rules.stream().map(GroupRule::of).toList(),
                         retrySeconds,
                         order,
-                        dryRun ? List.of() : keys(maker, devices, output));
+                        dryRun ? List.of() : deviceKeyPads(maker, devices, output));
         cluster.write(api -> api.prepareGroupRestore(plan)).result().references().stream()
                 .filter(ReferenceBackup::revoked)
                 .forEach(one ->
@@ -198,14 +200,15 @@ final class GroupRestoreCommand extends ApiCommand {
                         + " asks "
                         + Counts.of(started.result().size(), "device")
                         + ". "
-                        + output.line(started).strip());
-        return GroupRestoresCommand.show(
-                waits ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
+                        + output.protectionLine(started).strip());
+        return GroupRestoresCommand.printJob(
+                shouldWait ? GroupRestoresCommand.await(cluster, id, output) : started.result(),
                 false,
                 output);
     }
 
-    private static List<Resource> devices(List<ResourceView> clients, String group, int most) {
+    private static List<Resource> devicesInGroup(
+            List<ResourceView> clients, String group, int max) {
         List<Resource> devices =
                 clients.stream()
                         .map(ResourceView::toResource)
@@ -222,46 +225,52 @@ final class GroupRestoreCommand extends ApiCommand {
                     "There is no device in a group '" + group + "'; nothing was started.",
                     "See: holdfast client list. To add one: holdfast client add NAME --method settings --group GROUP");
         }
-        if (devices.size() > most) {
+        if (devices.size() > max) {
             throw new CliException(
                     ExitCode.FAILED,
                     "Group '%s' has %,d devices, and may have %,d here; nothing was started."
-                            .formatted(group, devices.size(), most),
+                            .formatted(group, devices.size(), max),
                     "Are --from and --to the right way round? Else move some to another group.");
         }
         return devices;
     }
 
     /** Selects one backup per reference device: the one given by {@code --piece}, or else the newest. */
-    private List<PieceView> pieces(ClusterClient cluster, List<Resource> models) {
-        long until = at == null ? Long.MAX_VALUE : TimeOptions.micros(at);
+    private List<PieceView> selectBackups(ClusterClient cluster, List<Resource> referenceDevices) {
+        long until = at == null ? Long.MAX_VALUE : TimeOptions.latestBackupMicros(at);
         Predicate<PieceView> usable =
                 piece ->
                         BackupSelection.exists(piece)
                                 && piece.backupTime().micros() <= until
                                 && !tag(piece).isEmpty();
         Map<UUID, PieceView> named = new HashMap<>();
-        for (UUID id : Set.copyOf(seen)) {
+        for (UUID id : Set.copyOf(confirmedBackups)) {
             PieceView piece = cluster.read(api -> api.piece(id));
             if (!usable.test(piece)
-                    || models.stream().noneMatch(model -> model.id().equals(piece.client()))
+                    || referenceDevices.stream()
+                            .noneMatch(
+                                    referenceDevice -> referenceDevice.id().equals(piece.client()))
                     || named.put(piece.client(), piece) != null) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "Backup %s of %s cannot be a reference here; nothing was started."
                                 .formatted(id, piece.clientName()),
                         "Name at most one backup of each device in '%s', one that is still kept%s. See: holdfast backups"
-                                .formatted(from, at == null ? "" : " and not later than --at"));
+                                .formatted(
+                                        referenceGroup,
+                                        at == null ? "" : " and not later than --at"));
             }
         }
-        return models.stream()
-                .map(model ->
-                        Optional.ofNullable(named.get(model.id()))
+        return referenceDevices.stream()
+                .map(referenceDevice ->
+                        Optional.ofNullable(named.get(referenceDevice.id()))
                                 .or(() ->
                                         BackupQuery.at(Instant.now())
                                                 .newest(
-                                                        PagedPieceFetcher.of(
-                                                                        model.id().toString(),
+                                                        PagedPieceFetcher.stream(
+                                                                        referenceDevice
+                                                                                .id()
+                                                                                .toString(),
                                                                         filter ->
                                                                                 cluster.readNewest(
                                                                                         true,
@@ -270,23 +279,23 @@ final class GroupRestoreCommand extends ApiCommand {
                                                                                                         .pieces(
                                                                                                                 filter)))
                                                                 .filter(usable)))
-                                .orElseThrow(() -> noBackup(model.name(), at)))
+                                .orElseThrow(() -> noBackupError(referenceDevice.name(), at)))
                 .toList();
     }
 
     /** Suggests a new backup only without {@code --at}, since it could not match an earlier time. */
-    static CliException noBackup(String model, @Nullable String at) {
+    static CliException noBackupError(String referenceDevice, @Nullable String at) {
         return new CliException(
                 ExitCode.FAILED,
                 "Reference device "
-                        + model
+                        + referenceDevice
                         + " has no backup"
                         + (at == null ? "" : " of that time or before")
                         + "; nothing was started.",
                 at == null
-                        ? "Back it up: holdfast backup " + model
+                        ? "Back it up: holdfast backup " + referenceDevice
                         : "Name a later time, or omit --at. See its backups: holdfast backups --client "
-                                + model);
+                                + referenceDevice);
     }
 
     private static String tag(PieceView piece) {
@@ -299,7 +308,7 @@ final class GroupRestoreCommand extends ApiCommand {
      * @param tags the reference devices' tags, in the order of {@code names}
      * @throws CliException if two devices share a tag and no rule decides, since one may have reported a false tag
      */
-    static List<TagRule> rules(List<String> names, List<String> tags, List<String> matches) {
+    static List<TagRule> buildRules(List<String> names, List<String> tags, List<String> matches) {
         List<TagRule> typed = new ArrayList<>();
         for (String match : matches) {
             int sign = match.lastIndexOf('=');
@@ -338,15 +347,15 @@ final class GroupRestoreCommand extends ApiCommand {
      *
      * @throws CliException if a backup differs and was not confirmed with {@code --piece}, since its device may be compromised
      */
-    private List<Reference> reviewed(
+    private List<Reference> reviewChanges(
             ClusterClient cluster, List<PieceView> pieces, CommandOutput output)
             throws IOException {
         List<ReadGrantInputs> sealed =
                 new ArrayList<>(cluster.read(api -> ReadGrantInputs.prepare(api, pieces)));
         List<GroupRestore> jobs = cluster.read(NodeApi::groupRestores);
         for (PieceView piece : pieces) {
-            givenLast(jobs, to, piece.clientName())
-                    .flatMap(given -> ifKept(cluster, given))
+            lastRestoredBackup(jobs, targetGroup, piece.clientName())
+                    .flatMap(given -> prepareIfAvailable(cluster, given))
                     .filter(given -> given.piece().client().equals(piece.client()))
                     .ifPresent(sealed::add);
         }
@@ -356,37 +365,37 @@ final class GroupRestoreCommand extends ApiCommand {
         for (int i = pieces.size(); i < sealed.size(); i++) {
             before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
         }
-        boolean withLines = lines || HoldfastCommand.terminal(spec).isPresent();
-        List<PieceView> unseen = new ArrayList<>();
+        boolean withLines = showLines || HoldfastCommand.terminal(spec).isPresent();
+        List<PieceView> unconfirmed = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
             PieceView piece = pieces.get(i);
             SettingsDiff changes =
                     new SettingsDiff(
                             Optional.ofNullable(before.get(piece.client())),
                             sealed.get(i).settings(roots.get(i)));
-            boolean isNew = changes.any() && !seen.contains(piece.piece());
+            boolean isNew = changes.hasChanges() && !confirmedBackups.contains(piece.piece());
             output.note(
                     piece.clientName()
                             + ", backup "
                             + piece.piece()
                             + ": "
-                            + changes.text(lines || withLines && isNew));
+                            + changes.format(showLines || withLines && isNew));
             if (isNew) {
-                unseen.add(piece);
+                unconfirmed.add(piece);
             }
         }
-        if (!unseen.isEmpty() && !dryRun) {
+        if (!unconfirmed.isEmpty() && !dryRun) {
             throw new CliException(
                     ExitCode.REFUSED,
                     "These settings of %s are not confirmed for '%s'; nothing was started."
                             .formatted(
-                                    unseen.stream()
+                                    unconfirmed.stream()
                                             .map(PieceView::clientName)
                                             .collect(Collectors.joining(", ")),
-                                    to),
+                                    targetGroup),
                     (withLines ? "" : "Read them with --lines. ")
                             + "If they are right, run the command again with:"
-                            + unseen.stream()
+                            + unconfirmed.stream()
                                     .map(piece -> " --piece " + piece.piece())
                                     .collect(Collectors.joining()));
         }
@@ -399,20 +408,21 @@ final class GroupRestoreCommand extends ApiCommand {
      *
      * @param jobs newest first
      */
-    static Optional<UUID> givenLast(List<GroupRestore> jobs, String group, String model) {
+    static Optional<UUID> lastRestoredBackup(
+            List<GroupRestore> jobs, String group, String referenceDevice) {
         return jobs.stream()
                 .filter(job -> !job.dryRun() && job.to().equals(group))
                 .filter(job ->
                         job.state() != GroupState.CANCELLING && job.state() != GroupState.CANCELLED)
                 .filter(job -> job.counts().keySet().stream().anyMatch(DeviceResult::isGood))
                 .flatMap(job -> job.references().stream())
-                .filter(reference -> reference.client().equals(model))
+                .filter(reference -> reference.client().equals(referenceDevice))
                 .map(ReferenceBackup::piece)
                 .findFirst();
     }
 
     /** Returns empty if the backup has expired or its storage is unreachable. All settings then count as new. */
-    private static Optional<ReadGrantInputs> ifKept(ClusterClient cluster, UUID piece) {
+    private static Optional<ReadGrantInputs> prepareIfAvailable(ClusterClient cluster, UUID piece) {
         try {
             return Optional.of(cluster.read(api -> api.piece(piece)))
                     .filter(BackupSelection::exists)
@@ -425,7 +435,7 @@ final class GroupRestoreCommand extends ApiCommand {
     }
 
     /** For each device that has joined: its id, and a pad for its key at each site. */
-    private static List<String> keys(
+    private static List<String> deviceKeyPads(
             GroupRestoreOrderCrypto.Maker maker, List<Resource> devices, CommandOutput output) {
         List<String> keys = new ArrayList<>();
         try (CommandOutput.Progress progress = output.progress()) {

@@ -31,10 +31,10 @@ import picocli.CommandLine.Parameters;
         })
 final class GroupRestoresCommand extends ApiCommand {
     /** For a larger group, a restore lists only the devices that need attention. */
-    private static final int FEW = 50;
+    private static final int MAX_DEVICES_LISTED = 50;
 
     /** How long to tolerate having no leader, since the job survives a failover. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final Duration NO_LEADER_TIMEOUT = Duration.ofMinutes(1);
 
     @Parameters(
             index = "0",
@@ -44,7 +44,7 @@ final class GroupRestoresCommand extends ApiCommand {
     private @Nullable ShortId job;
 
     @Option(names = "--wait", description = "Wait until it has ended.")
-    private boolean waits;
+    private boolean shouldWait;
 
     @Option(
             names = "--cancel",
@@ -62,41 +62,41 @@ final class GroupRestoresCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         if (job == null) {
-            if (waits || cancel || recordsTags) {
+            if (shouldWait || cancel || recordsTags) {
                 throw new CliException(
                         ExitCode.USAGE, "Missing job id.", "See: holdfast group restores");
             }
-            return list(cluster.read(NodeApi::groupRestores), output);
+            return printJobs(cluster.read(NodeApi::groupRestores), output);
         }
         UUID id =
-                job.among(
+                job.resolve(
                         "group restore",
                         "holdfast group restores",
                         () -> cluster.read(NodeApi::groupRestores).stream().map(GroupRestore::id));
         if (recordsTags) {
-            if (waits || cancel) {
+            if (shouldWait || cancel) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "--record-tags cannot be combined with --wait or --cancel.",
                         "Run them one after the other.");
             }
-            return DeviceTypeTagRecorder.record(
+            return DeviceTypeTagRecorder.recordTags(
                     cluster, cluster.read(api -> api.groupRestore(id)), confirmation, output);
         }
         if (cancel) {
             var _ = cluster.write(api -> api.cancelGroupRestore(id));
         }
         int exit =
-                show(
-                        waits || cancel
+                printJob(
+                        shouldWait || cancel
                                 ? await(cluster, id, output)
                                 : cluster.read(api -> api.groupRestore(id)),
                         true,
                         output);
-        return waits ? exit : ExitCode.DONE;
+        return shouldWait ? exit : ExitCode.DONE;
     }
 
-    private static int list(List<GroupRestore> jobs, CommandOutput output) {
+    private static int printJobs(List<GroupRestore> jobs, CommandOutput output) {
         CliFormat.Table table =
                 new CliFormat.Table("JOB", "PREPARED", "BY", "FROM", "TO", "STATE", "DEVICES");
         for (GroupRestore job : jobs) {
@@ -126,7 +126,7 @@ final class GroupRestoresCommand extends ApiCommand {
             throws InterruptedException {
         String later = "Check: holdfast group restores " + id;
         long began = System.nanoTime();
-        long heard = began;
+        long lastContact = began;
         try (CommandOutput.Progress progress = output.progress();
                 JobCommandSupport.InterruptNotice _ =
                         new JobCommandSupport.InterruptNotice(
@@ -142,7 +142,7 @@ final class GroupRestoresCommand extends ApiCommand {
                         return cluster.poll(api -> api.groupRestore(id));
                     }
                     if (now.isPresent() && cluster.poll(NodeApi::health).writable()) {
-                        heard = System.nanoTime();
+                        lastContact = System.nanoTime();
                         progress.show(
                                 "group restore  " + now.get().state() + "  " + now.get().summary());
                     }
@@ -152,7 +152,7 @@ final class GroupRestoresCommand extends ApiCommand {
                         throw e;
                     }
                 }
-                if (System.nanoTime() - heard > PATIENCE.toNanos()) {
+                if (System.nanoTime() - lastContact > NO_LEADER_TIMEOUT.toNanos()) {
                     throw new ApiException(
                             ApiException.Kind.UNKNOWN,
                             "The outcome of group restore "
@@ -160,7 +160,7 @@ final class GroupRestoresCommand extends ApiCommand {
                                     + " is not known: no active site reports it.",
                             "It continues when one is active, also after a failover. " + later);
                 }
-                JobCommandSupport.pause(began);
+                JobCommandSupport.sleepBeforePoll(began);
             }
         }
     }
@@ -170,10 +170,13 @@ final class GroupRestoresCommand extends ApiCommand {
      *
      * @param listAll whether to list every device, even in a large group
      */
-    static int show(GroupRestore job, boolean all, CommandOutput output) {
+    static int printJob(GroupRestore job, boolean listAll, CommandOutput output) {
         List<GroupDevice> listed =
                 job.devices().stream()
-                        .filter(device -> all || job.size() <= FEW || !device.result().isGood())
+                        .filter(device ->
+                                listAll
+                                        || job.size() <= MAX_DEVICES_LISTED
+                                        || !device.result().isGood())
                         .sorted(Comparator.comparing(GroupDevice::result))
                         .toList();
         CliFormat.Table table =

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
             "         holdfast history --stores"
         })
 final class HistoryCommand extends ApiCommand {
-    private static final int STRIP = 28;
+    private static final int RECENT_DAYS_SHOWN = 28;
 
     @Option(names = "--client", paramLabel = "CLIENT", description = "Show this client day by day.")
     private @Nullable String client;
@@ -35,11 +35,11 @@ final class HistoryCommand extends ApiCommand {
     private int days;
 
     @Option(names = "--stores", description = "Forecast when each store will be full.")
-    private boolean stores;
+    private boolean forecastStores;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        if (stores) {
+        if (forecastStores) {
             if (client != null) {
                 throw new CliException(
                         ExitCode.USAGE,
@@ -68,7 +68,7 @@ final class HistoryCommand extends ApiCommand {
                 history,
                 history.clients().isEmpty()
                         ? "No clients yet."
-                        : (client == null ? byClient(history) : byDay(history))
+                        : (client == null ? formatByClient(history) : formatByDay(history))
                                 + summary(history.total()));
         return ExitCode.DONE;
     }
@@ -83,10 +83,10 @@ final class HistoryCommand extends ApiCommand {
                         CliFormat.count(all.atBoth()));
     }
 
-    private static String byClient(HistoryView history) {
+    private static String formatByClient(HistoryView history) {
         CliFormat.Table table = table("CLIENT", ">SIZE", ">POINTS", "LAST DAYS");
         for (HistoryView.Client c : history.clients()) {
-            String strip = c.strip().substring(Math.max(0, c.strip().length() - STRIP));
+            String strip = c.strip().substring(Math.max(0, c.strip().length() - RECENT_DAYS_SHOWN));
             table.row(
                     cells(
                             c.name(),
@@ -103,7 +103,7 @@ final class HistoryCommand extends ApiCommand {
                 + "Best result per day: # at both sites, + at one, F failed, M missed, . none was due\n";
     }
 
-    private static String byDay(HistoryView history) {
+    private static String formatByDay(HistoryView history) {
         CliFormat.Table table = table("DAY (UTC)", ">AT BOTH", ">WARNED");
         history.days().stream()
                 .dropWhile(day -> day.outcomes().due() == 0)

@@ -30,7 +30,7 @@ final class HoldCommand {
             footer = {"", "Example: holdfast hold add --client crit --reason 'case 4711'"})
     static final class Add extends ApiCommand {
         @ArgGroup(multiplicity = "1")
-        private Target what = new Target();
+        private Target target = new Target();
 
         @Option(
                 names = "--reason",
@@ -63,12 +63,14 @@ final class HoldCommand {
                     cluster.write(api ->
                             api.hold(
                                     new Requests.Hold(
-                                            what.piece == null ? null : what.piece.piece(cluster),
-                                            what.client,
+                                            target.piece == null
+                                                    ? null
+                                                    : target.piece.resolveBackup(cluster),
+                                            target.client,
                                             cluster.context().operator(),
                                             reason,
                                             id)));
-            output.saved(saved, show(List.of(saved.result())));
+            output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }
     }
@@ -95,7 +97,7 @@ final class HoldCommand {
         int run(ClusterClient cluster, CommandOutput output) {
             UUID id =
                     java.util.Objects.requireNonNull(hold)
-                            .among(
+                            .resolve(
                                     "hold",
                                     "holdfast hold list",
                                     () ->
@@ -112,7 +114,7 @@ final class HoldCommand {
                                             id,
                                             cluster.context().operator(),
                                             confirmation.reason())));
-            output.saved(saved, "Released:\n" + show(List.of(saved.result())));
+            output.printSaved(saved, "Released:\n" + formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }
     }
@@ -126,12 +128,12 @@ final class HoldCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<HoldView> holds = cluster.read(api -> api.holds());
-            output.result(holds, holds.isEmpty() ? "No holds." : show(holds));
+            output.result(holds, holds.isEmpty() ? "No holds." : formatTable(holds));
             return ExitCode.DONE;
         }
     }
 
-    private static String show(List<HoldView> holds) {
+    private static String formatTable(List<HoldView> holds) {
         CliFormat.Table table =
                 new CliFormat.Table("HOLD", "NAMES", "SINCE", "UNTIL", "BY", "REASON");
         for (HoldView hold : holds) {

@@ -131,16 +131,16 @@ public final class HoldfastCommand implements Runnable {
                     ManCommand.class);
 
     /** A pseudo command name that selects the whole command tree. */
-    private static final String EVERY = "*";
+    private static final String ALL_COMMANDS = "*";
 
-    private static final List<String> ONLY_TEXT = List.of("--help", "-h", "--version", "-V");
+    private static final List<String> HELP_OPTIONS = List.of("--help", "-h", "--version", "-V");
 
     @Spec CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = {"-V", "--version"},
             description = "Show the version of this program.")
-    private boolean version;
+    private boolean showVersion;
 
     private final Supplier<Optional<Terminal>> terminal;
 
@@ -158,7 +158,7 @@ public final class HoldfastCommand implements Runnable {
     /** Runs when no subcommand is given: prints the version if requested, or else the usage. */
     @Override
     public void run() {
-        if (version) {
+        if (showVersion) {
             spec.commandLine().getOut().println("holdfast " + Release.CURRENT);
             return;
         }
@@ -169,8 +169,8 @@ public final class HoldfastCommand implements Runnable {
     public static void main(String[] args) {
         if (args.length > 0 && List.of("server", "agent", "portal").contains(args[0])) {
             // Must precede the first logger. Daemons log at INFO; other commands log only problems.
-            setDefault("holdfast.log", "INFO");
-        } else if (args.length > 0 && !ONLY_TEXT.contains(args[args.length - 1])) {
+            setDefaultProperty("holdfast.log", "INFO");
+        } else if (args.length > 0 && !HELP_OPTIONS.contains(args[args.length - 1])) {
             Thread.ofPlatform().daemon().name("warm-up").start(HoldfastCommand::warmUp);
         }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
@@ -178,7 +178,7 @@ public final class HoldfastCommand implements Runnable {
         int code = run(out, err, args);
         // Skip System.exit after help: it scans every jar for a logger, and no thread needs
         // stopping.
-        if (code != ExitCode.DONE || !ONLY_TEXT.contains(args[args.length - 1])) {
+        if (code != ExitCode.DONE || !HELP_OPTIONS.contains(args[args.length - 1])) {
             System.exit(code);
         }
     }
@@ -201,7 +201,7 @@ public final class HoldfastCommand implements Runnable {
         }
     }
 
-    private static void setDefault(String property, String value) {
+    private static void setDefaultProperty(String property, String value) {
         if (System.getProperty(property) == null) {
             System.setProperty(property, value);
         }
@@ -226,18 +226,19 @@ public final class HoldfastCommand implements Runnable {
             String... args) {
         String[] words =
                 Stream.of(args).filter(a -> !a.equals(Verbose.OPTION)).toArray(String[]::new);
-        return run(line(terminal, words), out, err, args);
+        return run(buildCommandLine(terminal, words), out, err, args);
     }
 
     /** Runs a command in a command tree that the caller has built. */
     static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
-        line.registerConverter(UUID.class, HoldfastCommand::uuid);
+        line.registerConverter(UUID.class, HoldfastCommand::parseUuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
         boolean json = Arrays.asList(args).contains("--json");
-        line.setParameterExceptionHandler((e, given) -> usage(mistyped(e, given), out, err, json));
-        line.setExecutionExceptionHandler((e, command, parsed) -> failed(e, out, err, json));
+        line.setParameterExceptionHandler((e, arguments) ->
+                handleUsageError(preferUnknownOption(e, arguments), out, err, json));
+        line.setExecutionExceptionHandler((e, command, parsed) -> handleFailure(e, out, err, json));
         CommandLine.IExecutionStrategy execution = line.getExecutionStrategy();
-        line.setExecutionStrategy(parsed -> execution.execute(withoutUnknownWords(parsed)));
+        line.setExecutionStrategy(parsed -> execution.execute(rejectUnmatched(parsed)));
         int code = Verbose.run(List.of(args).contains(Verbose.OPTION), () -> line.execute(args));
         out.flush();
         err.flush();
@@ -245,7 +246,7 @@ public final class HoldfastCommand implements Runnable {
     }
 
     /** Picocli skips this check after an option that waives required ones, as {@code client add --from} does. */
-    private static CommandLine.ParseResult withoutUnknownWords(CommandLine.ParseResult parsed) {
+    private static CommandLine.ParseResult rejectUnmatched(CommandLine.ParseResult parsed) {
         List<CommandLine> commands = parsed.asCommandLineList();
         boolean help = commands.stream().anyMatch(CommandLine::isUsageHelpRequested);
         for (CommandLine command : commands) {
@@ -259,21 +260,23 @@ public final class HoldfastCommand implements Runnable {
 
     /** Builds the whole command tree, including commands from other jars. */
     static CommandLine line() {
-        return line(Terminal::find, EVERY);
+        return buildCommandLine(Terminal::find, ALL_COMMANDS);
     }
 
     /**
      * Builds only the part of the command tree that the arguments need, since building all of it takes longer than most
      * commands. If they name no command, the tree has just each command's name and description.
      */
-    static CommandLine line(Supplier<Optional<Terminal>> terminal, String... words) {
+    static CommandLine buildCommandLine(Supplier<Optional<Terminal>> terminal, String... words) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
-        Optional<Class<?>> own = named(COMMANDS, words, 0);
+        Optional<Class<?>> own = findCommand(COMMANDS, words, 0);
         Optional<Class<?>> within =
-                own.flatMap(group -> named(List.of(about(group).subcommands()), words, 1));
+                own.flatMap(
+                        group -> findCommand(List.of(annotationOf(group).subcommands()), words, 1));
         if (within.isPresent()) {
             line.addSubcommand(
-                    new CommandLine(outline(about(own.orElseThrow()))).addSubcommand(within.get()));
+                    new CommandLine(stubSpec(annotationOf(own.orElseThrow())))
+                            .addSubcommand(within.get()));
         } else if (own.isPresent()) {
             line.addSubcommand(own.get());
         } else {
@@ -286,42 +289,45 @@ public final class HoldfastCommand implements Runnable {
         line.setUsageHelpLongOptionsMaxWidth(30);
         line.setHelpFactory(Usage::new);
         line.getHelpSectionMap().put("commandList", HelpCommandListRenderer::render);
-        prepare(line);
+        addStandardOptions(line);
         return line;
     }
 
-    private static Optional<Class<?>> named(List<Class<?>> commands, String[] words, int at) {
+    private static Optional<Class<?>> findCommand(
+            List<Class<?>> commands, String[] words, int index) {
         return commands.stream()
-                .filter(command -> at < words.length && isCalled(about(command), words[at]))
+                .filter(command ->
+                        index < words.length && hasNameOrAlias(annotationOf(command), words[index]))
                 .findFirst();
     }
 
-    private static boolean isCalled(Command about, String word) {
-        return about.name().equals(word) || List.of(about.aliases()).contains(word);
+    private static boolean hasNameOrAlias(Command annotation, String word) {
+        return annotation.name().equals(word) || List.of(annotation.aliases()).contains(word);
     }
 
-    private static void addAll(CommandLine line, String asked) {
+    private static void addAll(CommandLine line, String requested) {
         List<Object> commands = new ArrayList<>(COMMANDS);
         for (CommandProvider contribution : ServiceLoader.load(CommandProvider.class)) {
             commands.addAll(contribution.commands());
         }
         for (Object command : commands) {
-            Command about = about(command instanceof Class<?> known ? known : command.getClass());
-            if (asked.equals(EVERY) || asked.equals(about.name())) {
+            Command annotation =
+                    annotationOf(command instanceof Class<?> known ? known : command.getClass());
+            if (requested.equals(ALL_COMMANDS) || requested.equals(annotation.name())) {
                 line.addSubcommand(command);
             } else {
-                line.getCommandSpec().addSubcommand(about.name(), outline(about));
+                line.getCommandSpec().addSubcommand(annotation.name(), stubSpec(annotation));
             }
         }
     }
 
-    private static Command about(Class<?> command) {
+    private static Command annotationOf(Class<?> command) {
         return Objects.requireNonNull(command.getAnnotation(Command.class));
     }
 
-    private static CommandSpec outline(Command about) {
-        CommandSpec spec = CommandSpec.create().name(about.name());
-        spec.usageMessage().description(about.description()).hidden(about.hidden());
+    private static CommandSpec stubSpec(Command annotation) {
+        CommandSpec spec = CommandSpec.create().name(annotation.name());
+        spec.usageMessage().description(annotation.description()).hidden(annotation.hidden());
         return spec;
     }
 
@@ -351,7 +357,7 @@ public final class HoldfastCommand implements Runnable {
         }
     }
 
-    private static UUID uuid(String text) {
+    private static UUID parseUuid(String text) {
         try {
             UUID uuid = UUID.fromString(text);
             if (uuid.toString().equalsIgnoreCase(text)) {
@@ -365,7 +371,7 @@ public final class HoldfastCommand implements Runnable {
     }
 
     /** Gives every command {@code --help}, {@code --verbose} and the same layout. */
-    private static void prepare(CommandLine line) {
+    private static void addStandardOptions(CommandLine line) {
         if (line.getCommandSpec().findOption("--help") == null) {
             line.getCommandSpec()
                     .addOption(
@@ -383,16 +389,16 @@ public final class HoldfastCommand implements Runnable {
                                     .build());
         }
         line.getCommandSpec().usageMessage().sortOptions(false).abbreviateSynopsis(true);
-        line.getSubcommands().values().forEach(HoldfastCommand::prepare);
+        line.getSubcommands().values().forEach(HoldfastCommand::addStandardOptions);
     }
 
     /** Reports an unknown option in place of a missing one, since it is often a typo of that option. */
-    private static CommandLine.ParameterException mistyped(
-            CommandLine.ParameterException e, String... given) {
+    private static CommandLine.ParameterException preferUnknownOption(
+            CommandLine.ParameterException e, String... arguments) {
         if (!(e instanceof CommandLine.MissingParameterException)) {
             return e;
         }
-        return Stream.of(given)
+        return Stream.of(arguments)
                 .takeWhile(word -> !word.equals("--"))
                 .map(word -> word.split("=", 2)[0])
                 .filter(word -> word.startsWith("--"))
@@ -404,17 +410,17 @@ public final class HoldfastCommand implements Runnable {
                 .orElse(e);
     }
 
-    private static int usage(
+    private static int handleUsageError(
             CommandLine.ParameterException e, PrintWriter out, PrintWriter err, boolean json) {
         CommandLine command = e.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
         if (command.getSubcommands().isEmpty()
                 || e instanceof CommandLine.UnmatchedArgumentException) {
-            tell(
+            printError(
                     new ErrorView(
                             "usage",
                             ApiException.Kind.USAGE,
-                            message(e, name),
+                            describeUsageError(e, name),
                             "See: " + name + " --help",
                             null,
                             null),
@@ -429,7 +435,7 @@ public final class HoldfastCommand implements Runnable {
     }
 
     /** Describes a usage error, with suggestions for a mistyped option or command. */
-    private static String message(CommandLine.ParameterException e, String name) {
+    private static String describeUsageError(CommandLine.ParameterException e, String name) {
         if (!(e instanceof CommandLine.UnmatchedArgumentException unmatched)
                 || unmatched.getUnmatched().isEmpty()) {
             return name + ": " + e.getMessage();
@@ -455,7 +461,7 @@ public final class HoldfastCommand implements Runnable {
         return what + (like.isEmpty() ? "" : " Did you mean " + String.join(" or ", like) + "?");
     }
 
-    private static int failed(Exception e, PrintWriter out, PrintWriter err, boolean json) {
+    private static int handleFailure(Exception e, PrintWriter out, PrintWriter err, boolean json) {
         if (Verbose.isOn()) {
             err.print(
                     TerminalEscaper.harmless(
@@ -463,7 +469,7 @@ public final class HoldfastCommand implements Runnable {
         }
         return switch (e) {
             case ApiException api -> {
-                tell(api.view(), out, err, json);
+                printError(api.view(), out, err, json);
                 yield switch (api.kind()) {
                     case REFUSED, STALE_EPOCH -> ExitCode.REFUSED;
                     case UNKNOWN -> ExitCode.UNKNOWN;
@@ -479,12 +485,12 @@ public final class HoldfastCommand implements Runnable {
                             case ExitCode.UNKNOWN -> ApiException.Kind.UNKNOWN;
                             default -> ApiException.Kind.FAILED;
                         };
-                tell(
+                printError(
                         new ErrorView(
                                 kind.word(),
                                 kind,
                                 String.valueOf(problem.getMessage()),
-                                problem.next(),
+                                problem.nextStep(),
                                 null,
                                 null),
                         out,
@@ -493,34 +499,34 @@ public final class HoldfastCommand implements Runnable {
                 yield problem.exitCode();
             }
             case ConfigException config -> {
-                tell(usageView(config.getMessage()), out, err, json);
+                printError(usageView(config.getMessage()), out, err, json);
                 yield ExitCode.USAGE;
             }
             case FormatException format -> {
-                tell(usageView(String.valueOf(format.getMessage())), out, err, json);
+                printError(usageView(String.valueOf(format.getMessage())), out, err, json);
                 yield ExitCode.USAGE;
             }
             case InputFiles.TooLarge large -> {
-                tell(usageView(ErrorText.of(large)), out, err, json);
+                printError(usageView(ErrorText.of(large)), out, err, json);
                 yield ExitCode.USAGE;
             }
             case NoSuchFileException file -> {
-                tell(failedView("There is no file " + file.getFile() + "."), out, err, json);
+                printError(failedView("There is no file " + file.getFile() + "."), out, err, json);
                 yield ExitCode.FAILED;
             }
             case AccessDeniedException denied -> {
                 String why = UnreadableFileExplainer.explain(denied);
                 boolean named =
                         UnreadableFileExplainer.denied(Path.of(denied.getFile())).isPresent();
-                tell(named ? usageView(why) : failedView(why), out, err, json);
+                printError(named ? usageView(why) : failedView(why), out, err, json);
                 yield named ? ExitCode.USAGE : ExitCode.FAILED;
             }
             case IOException io when !(io instanceof JacksonException) -> {
-                tell(failedView(ErrorText.of(io)), out, err, json);
+                printError(failedView(ErrorText.of(io)), out, err, json);
                 yield ExitCode.FAILED;
             }
             default -> {
-                tell(
+                printError(
                         failedView(
                                 "This is a bug in holdfast: "
                                         + ErrorText.of(e)
@@ -541,7 +547,7 @@ public final class HoldfastCommand implements Runnable {
         return new ErrorView("failed", ApiException.Kind.FAILED, message, "", null, null);
     }
 
-    private static void tell(ErrorView view, PrintWriter out, PrintWriter err, boolean json) {
+    private static void printError(ErrorView view, PrintWriter out, PrintWriter err, boolean json) {
         if (json) {
             out.println(ApiJson.pretty(view));
         }

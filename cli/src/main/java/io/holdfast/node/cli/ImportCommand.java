@@ -48,7 +48,7 @@ final class ImportCommand {
      * files.
      */
     abstract static class Base implements Callable<Integer> {
-        private static final int MOST_DAYS = 36_500;
+        private static final int MAX_KEEP_DAYS = 36_500;
 
         @Option(
                 names = "--passphrase-file",
@@ -70,11 +70,11 @@ final class ImportCommand {
 
         @Override
         public final Integer call() throws Exception {
-            if (keepDays < 0 || keepDays > MOST_DAYS) {
+            if (keepDays < 0 || keepDays > MAX_KEEP_DAYS) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "--keep is " + keepDays + " days.",
-                        "Give 0 to " + MOST_DAYS + ".");
+                        "Give 0 to " + MAX_KEEP_DAYS + ".");
             }
             CommandOutput output =
                     new CommandOutput(
@@ -118,10 +118,11 @@ final class ImportCommand {
         final int run(ClusterClient cluster, char[] passphrase, CommandOutput output)
                 throws IOException, InterruptedException {
             Resource owner =
-                    ClientCommand.named(cluster, Resource.Type.CLIENT, client).toResource();
+                    ClientCommand.requireResource(cluster, Resource.Type.CLIENT, client)
+                            .toResource();
             BackupImporter importer = new BackupImporter(cluster, output, passphrase);
             for (ForeignBackup backup : backups()) {
-                var _ = importer.add(owner, backup, Duration.ofDays(keepDays), null);
+                var _ = importer.importBackup(owner, backup, Duration.ofDays(keepDays), null);
             }
             return importer.finish(
                     "In "
@@ -157,7 +158,8 @@ final class ImportCommand {
          * Returns the password as an environment variable; empty if a variable with {@code prefix} is already set, or no
          * password is entered.
          */
-        final Map<String, String> password(String variable, String prefix) throws IOException {
+        final Map<String, String> passwordEnvironment(String variable, String prefix)
+                throws IOException {
             if (passwordFile != null) {
                 return Map.of(
                         variable,
@@ -177,7 +179,7 @@ final class ImportCommand {
                     : Map.of(variable, new String(typed));
         }
 
-        final List<ForeignBackup> ofOneHost(List<ForeignBackup> all) {
+        final List<ForeignBackup> filterByHost(List<ForeignBackup> all) {
             List<String> hosts = all.stream().map(ForeignBackup::host).distinct().sorted().toList();
             if (hosts.isEmpty()) {
                 throw new CliException(
@@ -204,9 +206,9 @@ final class ImportCommand {
     static final class Restic extends FromRepository {
         @Override
         List<ForeignBackup> backups() throws IOException {
-            return ofOneHost(
+            return filterByHost(
                     ResticRepository.list(
-                            repository, password("RESTIC_PASSWORD", "RESTIC_PASSWORD")));
+                            repository, passwordEnvironment("RESTIC_PASSWORD", "RESTIC_PASSWORD")));
         }
     }
 
@@ -217,8 +219,9 @@ final class ImportCommand {
     static final class Borg extends FromRepository {
         @Override
         List<ForeignBackup> backups() throws IOException {
-            return ofOneHost(
-                    BorgRepository.list(repository, password("BORG_PASSPHRASE", "BORG_PASS")));
+            return filterByHost(
+                    BorgRepository.list(
+                            repository, passwordEnvironment("BORG_PASSPHRASE", "BORG_PASS")));
         }
     }
 

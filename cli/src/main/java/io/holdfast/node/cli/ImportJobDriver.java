@@ -40,14 +40,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs one import job: uploads in a thread of its own, and reports to the leader until the job has ended. Used once. */
 final class ImportJobDriver {
-    private static final int REPORT_SECONDS = 2;
-    private static final int MOST_LINES_A_REPORT = 50;
-    private static final int MOST_LINE_CHARS = 300;
+    private static final int REPORT_INTERVAL_SECONDS = 2;
+    private static final int MAX_LINES_PER_REPORT = 50;
+    private static final int MAX_LINE_CHARS = 300;
 
     private final ClusterClient cluster;
     private final CommandOutput output;
     private final ForeignBackup backup;
-    private final BlockingQueue<JobEvent> lines = new ArrayBlockingQueue<>(MOST_LINES_A_REPORT);
+    private final BlockingQueue<JobEvent> pendingLogLines =
+            new ArrayBlockingQueue<>(MAX_LINES_PER_REPORT);
     private final JobMonitor monitor = new JobMonitor(this::log);
 
     ImportJobDriver(ClusterClient cluster, CommandOutput output, ForeignBackup backup) {
@@ -87,7 +88,7 @@ final class ImportJobDriver {
         try (CommandOutput.Progress progress = output.progress()) {
             while (true) {
                 // Resend the outcome until the job ends, in case the leader has changed.
-                Optional<Outcome> outcome = await(upload);
+                Optional<Outcome> outcome = pollOutcome(upload);
                 JobView job = report(begun.job(), outcome);
                 if (job.state() != JobView.State.OPEN) {
                     return job;
@@ -106,9 +107,10 @@ final class ImportJobDriver {
         }
     }
 
-    private static Optional<Outcome> await(Future<Outcome> upload) throws InterruptedException {
+    private static Optional<Outcome> pollOutcome(Future<Outcome> upload)
+            throws InterruptedException {
         try {
-            return Optional.of(upload.get(REPORT_SECONDS, TimeUnit.SECONDS));
+            return Optional.of(upload.get(REPORT_INTERVAL_SECONDS, TimeUnit.SECONDS));
         } catch (TimeoutException e) {
             return Optional.empty();
         } catch (ExecutionException e) {
@@ -127,7 +129,7 @@ final class ImportJobDriver {
 
     private JobView report(UUID job, Optional<Outcome> outcome) {
         List<JobEvent> events = new ArrayList<>();
-        lines.drainTo(events);
+        pendingLogLines.drainTo(events);
         events.add(JobEvent.newBuilder().setProgress(monitor.progress()).build());
         outcome.ifPresent(ended -> events.add(JobEvent.newBuilder().setOutcome(ended).build()));
         var report =
@@ -144,14 +146,14 @@ final class ImportJobDriver {
     private void log(LogLine.Level level, String path, String message) {
         output.note(backup.name() + ": " + path + ": " + message);
         var _ =
-                lines.offer(
+                pendingLogLines.offer(
                         JobEvent.newBuilder()
                                 .setLog(
                                         LogLine.newBuilder()
                                                 .setLevel(level)
-                                                .setPath(LogSanitizer.of(path, MOST_LINE_CHARS))
+                                                .setPath(LogSanitizer.of(path, MAX_LINE_CHARS))
                                                 .setMessage(
-                                                        LogSanitizer.of(message, MOST_LINE_CHARS)))
+                                                        LogSanitizer.of(message, MAX_LINE_CHARS)))
                                 .build());
     }
 }

@@ -31,19 +31,19 @@ import picocli.CommandLine.ParseResult;
  */
 public final class InServerCommandRunner implements AutoCloseable {
     /** Limits the size of a node's response, to protect the server's heap. */
-    static final int ANSWER_BYTES = 16 << 20;
+    static final int MAX_RESPONSE_BYTES = 16 << 20;
 
     private static final int SCRATCH_BYTES = 8 << 20;
-    private static final Set<String> OWN_OPTIONS = Set.of("context", "json", "invite", "check");
+    private static final Set<String> RUNNER_OPTIONS = Set.of("context", "json", "invite", "check");
     private static final ScopedValue<Answers> TERMINAL = ScopedValue.newInstance();
 
-    private final FilledCommandForm invocation;
-    private final String typed;
-    private final FileSystem scratch = OperatorFolder.inMemory(SCRATCH_BYTES);
+    private final FilledCommandForm form;
+    private final String typedConfirmation;
+    private final FileSystem scratchFileSystem = OperatorFolder.inMemory(SCRATCH_BYTES);
     private final Path context;
-    private final String cluster;
+    private final String clusterName;
     private boolean unconfirmed;
-    private boolean waiting;
+    private boolean awaitingApproval;
 
     /**
      * Copies the user's context, so the original folder is not needed afterwards.
@@ -51,22 +51,22 @@ public final class InServerCommandRunner implements AutoCloseable {
      * @param contextFile the user's {@code context.json}, in any file system
      * @param typedConfirmation the confirmation that the user typed; empty for none
      */
-    public InServerCommandRunner(FilledCommandForm invocation, Path contextFile, String typed)
+    public InServerCommandRunner(FilledCommandForm form, Path contextFile, String typedConfirmation)
             throws IOException {
-        this.invocation = invocation;
-        this.typed = typed;
+        this.form = form;
+        this.typedConfirmation = typedConfirmation;
         OperatorContext person = OperatorContext.read(contextFile);
-        this.cluster = person.name();
-        this.context = OperatorFolder.copy(person, scratch.getPath("/operator"));
-        for (Map.Entry<String, String> file : invocation.files().entrySet()) {
+        this.clusterName = person.name();
+        this.context = OperatorFolder.copy(person, scratchFileSystem.getPath("/operator"));
+        for (Map.Entry<String, String> file : form.files().entrySet()) {
             Files.write(
-                    scratch.getPath(file.getKey()),
+                    scratchFileSystem.getPath(file.getKey()),
                     file.getValue().getBytes(StandardCharsets.UTF_8));
         }
     }
 
     /** Whether the current thread is running a command inside a server. */
-    static boolean isCurrent() {
+    static boolean isInServer() {
         return TERMINAL.isBound();
     }
 
@@ -76,9 +76,9 @@ public final class InServerCommandRunner implements AutoCloseable {
     }
 
     /** Records that the current thread's in-server command, if any, left a request awaiting approval. */
-    static void leavesWaiting() {
-        if (isCurrent()) {
-            TERMINAL.get().leavesWaiting();
+    static void markAwaitingApproval() {
+        if (isInServer()) {
+            TERMINAL.get().markAwaitingApproval();
         }
     }
 
@@ -90,22 +90,23 @@ public final class InServerCommandRunner implements AutoCloseable {
      */
     public int run(PrintWriter out, PrintWriter err, boolean json) {
         List<String> more = new ArrayList<>();
-        if (invocation.offer().has("--context")) {
+        if (form.spec().hasOption("--context")) {
             more.add("--context=" + context);
         }
         if (json) {
             more.add("--json");
         }
-        String[] args = invocation.arguments(more, false).toArray(String[]::new);
-        CommandLine line = HoldfastCommand.line(Terminal::find, args[0]);
+        String[] args = form.arguments(more, false).toArray(String[]::new);
+        CommandLine line = HoldfastCommand.buildCommandLine(Terminal::find, args[0]);
         line.setExpandAtFiles(false).setInterpolateVariables(false).setTrimQuotes(false);
-        line.registerConverter(Path.class, name -> scratch.getPath(name));
+        line.registerConverter(Path.class, name -> scratchFileSystem.getPath(name));
         line.setExecutionStrategy(parsed -> {
-            requireIntended(parsed);
+            requireMatchesForm(parsed);
             try {
                 return new CommandLine.RunLast().execute(parsed);
             } catch (CommandLine.ExecutionException e) {
-                waiting = e.getCause() instanceof ApiException refusal && refusal.isWaiting();
+                awaitingApproval =
+                        e.getCause() instanceof ApiException refusal && refusal.isWaiting();
                 throw e;
             }
         });
@@ -117,7 +118,7 @@ public final class InServerCommandRunner implements AutoCloseable {
      * Rejects any parse that differs from the form. If an option's value is optional, the parser may mistake it for another
      * option.
      */
-    private void requireIntended(ParseResult root) {
+    private void requireMatchesForm(ParseResult root) {
         ParseResult parsed = root;
         while (parsed.hasSubcommand()) {
             parsed = parsed.subcommand();
@@ -125,14 +126,14 @@ public final class InServerCommandRunner implements AutoCloseable {
         Set<String> found =
                 parsed.matchedArgs().stream()
                         .map(FormFieldFactory::key)
-                        .filter(key -> !OWN_OPTIONS.contains(key))
+                        .filter(key -> !RUNNER_OPTIONS.contains(key))
                         .collect(Collectors.toSet());
         OptionSpec named = parsed.matchedOption("--context");
-        if (!found.equals(invocation.keys())
+        if (!found.equals(form.filledKeys())
                 || (named != null && !context.equals(named.getValue()))
                 || !parsed.commandSpec()
                         .qualifiedName()
-                        .equals("holdfast " + invocation.offer().words())) {
+                        .equals("holdfast " + form.spec().commandName())) {
             throw new CommandLine.ParameterException(
                     parsed.commandSpec().commandLine(),
                     "A value is not valid for its field; nothing was done.");
@@ -145,28 +146,28 @@ public final class InServerCommandRunner implements AutoCloseable {
     }
 
     /** Whether the command left a request that awaits a second approver. */
-    public boolean isWaiting() {
-        return waiting;
+    public boolean isAwaitingApproval() {
+        return awaitingApproval;
     }
 
     /** Discards the in-memory files. */
     @Override
     public void close() throws IOException {
-        scratch.close();
+        scratchFileSystem.close();
     }
 
     private final class Answers implements Terminal {
-        void leavesWaiting() {
-            waiting = true;
+        void markAwaitingApproval() {
+            awaitingApproval = true;
         }
 
         @Override
         public String readLine(String prompt) {
-            if (!typed.strip().equalsIgnoreCase(cluster)) {
+            if (!typedConfirmation.strip().equalsIgnoreCase(clusterName)) {
                 unconfirmed = true;
                 throw new CliException(ExitCode.FAILED, "Nothing was done yet.", "");
             }
-            return cluster;
+            return clusterName;
         }
 
         @Override

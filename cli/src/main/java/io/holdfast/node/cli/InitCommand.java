@@ -124,7 +124,7 @@ final class InitCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON value on stdout.")
     private boolean json;
 
-    static void requireHosts(String option, List<String> hosts, String portOption) {
+    static void requireNoPorts(String option, List<String> hosts, String portOption) {
         for (String host : hosts) {
             if (host.matches("[^:]*:[0-9]+|\\[.*\\]:[0-9]+")) {
                 throw new CliException(
@@ -155,9 +155,9 @@ final class InitCommand implements Callable<Integer> {
                     "This profile requires --dr: site DR has no hosts.",
                     "Name its hosts; or omit --profile, to begin with one site.");
         }
-        requireHosts("--local", local, "--storage-port");
-        requireHosts("--dr", dr, "--dr-storage-port");
-        requireHosts("--witness", witness == null ? List.of() : List.of(witness), "");
+        requireNoPorts("--local", local, "--storage-port");
+        requireNoPorts("--dr", dr, "--dr-storage-port");
+        requireNoPorts("--witness", witness == null ? List.of() : List.of(witness), "");
         List<String> localHosts = example ? ClusterPlan.exampleHosts(profile, Site.LOCAL) : local;
         List<String> drHosts = example ? ClusterPlan.exampleHosts(profile, Site.DR) : dr;
         ClusterPlan plan =
@@ -217,7 +217,7 @@ final class InitCommand implements Callable<Integer> {
                         node.id(),
                         site.word(),
                         node.host(),
-                        JoinCommand.hasUnits(folder)
+                        JoinCommand.usesSystemd(folder)
                                 ? "systemctl enable --now holdfast-server@" + node.id()
                                 : "holdfast server --config " + config);
             }

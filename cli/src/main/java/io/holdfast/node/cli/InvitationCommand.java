@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
         subcommands = {InvitationCommand.Listing.class, InvitationCommand.Withdraw.class},
         footer = {"", "Example: holdfast invitation list"})
 final class InvitationCommand {
-    private static List<ResourceView> all(ClusterClient cluster) {
+    private static List<ResourceView> fetchInvitations(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.INVITATION.word()));
     }
 
@@ -31,10 +31,10 @@ final class InvitationCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            RevocationLookup revocations = RevokeSupport.known(cluster);
+            RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
             Instant now = InstantSource.system().instant();
             List<Shown> shown =
-                    all(cluster).stream()
+                    fetchInvitations(cluster).stream()
                             .map(r -> Invitation.of(r.toResource()))
                             .map(i ->
                                     new Shown(
@@ -67,7 +67,7 @@ final class InvitationCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             ResourceView found =
-                    all(cluster).stream()
+                    fetchInvitations(cluster).stream()
                             .filter(r -> r.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
@@ -75,7 +75,7 @@ final class InvitationCommand {
                                             ExitCode.FAILED,
                                             "There is no invitation " + name + ".",
                                             "If it was used, revoke whoever joined. See: holdfast invitation list."));
-            output.saved(
+            output.printSaved(
                     cluster.write(api -> api.deleteResource(found.id())),
                     "Invitation "
                             + name

@@ -46,9 +46,9 @@ import org.jspecify.annotations.Nullable;
 /** Invites agents, nodes and operators: creates a token, encrypts a payload with it, and stores the invitation (ADR 12). */
 final class InvitationIssuer {
     private final ClusterClient cluster;
-    private final Duration valid;
+    private final Duration validFor;
     private final RevocationLookup revocations;
-    private final Map<String, ResourceView> open = new HashMap<>();
+    private final Map<String, ResourceView> invitationsByName = new HashMap<>();
 
     // Both are computed lazily and reused for all invitations.
     private @Nullable String archiveDigest;
@@ -59,25 +59,25 @@ final class InvitationIssuer {
 
     InvitationIssuer(ClusterClient cluster, InviteExpiryOption validity) {
         this.cluster = cluster;
-        this.valid = validity.time();
-        this.revocations = RevokeSupport.known(cluster);
+        this.validFor = validity.duration();
+        this.revocations = RevokeSupport.fetchRevocations(cluster);
         cluster.read(api -> api.resources(Resource.Type.INVITATION.word()))
-                .forEach(one -> open.put(one.name(), one));
+                .forEach(one -> invitationsByName.put(one.name(), one));
     }
 
-    private Optional<ResourceView> before(String name) {
-        return Optional.ofNullable(open.get(name));
+    private Optional<ResourceView> findExisting(String name) {
+        return Optional.ofNullable(invitationsByName.get(name));
     }
 
     /** Returns the invitation with this name, if it has not been used. */
-    Optional<Invitation> untaken(String name) {
-        return before(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isTaken());
+    Optional<Invitation> findUnused(String name) {
+        return findExisting(name).map(r -> Invitation.of(r.toResource())).filter(i -> !i.isTaken());
     }
 
-    private JoinToken token(String role, String name) {
+    private JoinToken createToken(String role, String name) {
         return JoinToken.create(
                 role,
-                before(name).map(ResourceView::id).orElseGet(UUID::randomUUID),
+                findExisting(name).map(ResourceView::id).orElseGet(UUID::randomUUID),
                 cluster.identity().root(),
                 cluster.context().nodes().stream()
                         .filter(n -> n.site() != Site.WITNESS)
@@ -86,37 +86,38 @@ final class InvitationIssuer {
                 random);
     }
 
-    private Invitation invitation(
-            String name, String subject, JoinToken token, Json.Builder parcel) {
+    private Invitation createInvitation(
+            String name, String subject, JoinToken token, Json.Builder payload) {
         return new Invitation(
                 name,
                 subject,
                 JoinToken.digest(token.proof()),
                 revocations.begin(subject, now),
-                now.plus(valid),
+                now.plus(validFor),
                 cluster.identity().identity().id(),
                 Map.of(
                         Invitation.PARCEL,
                         token.seal(
-                                parcel.put("root", Pem.text(List.of(cluster.identity().root())))
+                                payload.put("root", Pem.text(List.of(cluster.identity().root())))
                                         .build(),
                                 random)));
     }
 
-    private ResourceView view(Invitation invitation, JoinToken token) {
+    private ResourceView toResourceView(Invitation invitation, JoinToken token) {
         return ResourceView.of(
                 invitation.toResource(token.invitation()),
-                before(invitation.name()).map(ResourceView::version).orElse(0L));
+                findExisting(invitation.name()).map(ResourceView::version).orElse(0L));
     }
 
-    private static JoinShellSnippet line(Invitation invitation, JoinToken token, String where) {
+    private static JoinShellSnippet joinCommand(
+            Invitation invitation, JoinToken token, String where) {
         String script = invitation.field(Invitation.SCRIPT);
         return new JoinShellSnippet(
                 invitation.name(),
                 where,
                 script.isEmpty()
-                        ? JoinShellSnippet.installed(token)
-                        : JoinShellSnippet.fetching(token, script),
+                        ? JoinShellSnippet.plainCommand(token)
+                        : JoinShellSnippet.downloadingCommand(token, script),
                 token.print(),
                 invitation.until().toString());
     }
@@ -137,8 +138,9 @@ final class InvitationIssuer {
      * @param current the client at the version to replace
      * @param sites where to invite agents; a site at which the client has no address is skipped
      */
-    Saved<Agents> agents(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
-        Draft draft = draft(read, keys, sites);
+    Saved<Agents> inviteAgents(ResourceView current, ClientKeys keys, List<Site> sites)
+            throws IOException {
+        Draft draft = draft(current, keys, sites);
         Saved<List<ResourceView>> saved =
                 cluster.write(api -> api.change(new Requests.Changes(draft.writes(), List.of())));
         return saved.with(new Agents(saved.result().getFirst(), draft.lines()));
@@ -148,14 +150,14 @@ final class InvitationIssuer {
     record Draft(List<ResourceView> writes, List<JoinShellSnippet> lines) {}
 
     /** Prepares the writes of {@link #inviteAgents} without saving them. */
-    Draft draft(ResourceView read, ClientKeys keys, List<Site> sites) throws IOException {
-        ClientResource client = ClientResource.of(read.toResource());
+    Draft draft(ResourceView current, ClientKeys keys, List<Site> sites) throws IOException {
+        ClientResource client = ClientResource.of(current.toResource());
         List<ResourceView> writes =
                 new ArrayList<>(
                         List.of(
                                 ResourceView.of(
-                                        EscrowedClientSecrets.recorded(read.toResource(), keys),
-                                        read.version())));
+                                        EscrowedClientSecrets.recorded(current.toResource(), keys),
+                                        current.version())));
         List<JoinShellSnippet> lines = new ArrayList<>();
         Optional<Path> archive = Invitation.agentArchive();
         for (Site site : sites) {
@@ -164,20 +166,20 @@ final class InvitationIssuer {
             if (address.isEmpty()) {
                 continue;
             }
-            requireNoStorage(address.get());
+            requireNoStorageAt(address.get());
             String name = "client/" + client.name() + "/" + site.word();
-            JoinToken token = token(PeerIdentity.AGENT, name);
+            JoinToken token = createToken(PeerIdentity.AGENT, name);
             Invitation invitation =
-                    invitation(
+                    createInvitation(
                                     name,
-                                    PeerIdentity.AGENT + "/" + read.id(),
+                                    PeerIdentity.AGENT + "/" + current.id(),
                                     token,
                                     AgentJoinCommand.parcel(
                                             client.name(),
                                             site,
                                             address.get(),
                                             site == Site.LOCAL && client.roaming()
-                                                    ? AgentEnroller.dialIns(cluster)
+                                                    ? AgentEnroller.dialInEndpoints(cluster)
                                                     : List.of(),
                                             keys))
                             .with(Invitation.SITE, site.word());
@@ -185,12 +187,12 @@ final class InvitationIssuer {
                 invitation =
                         invitation.with(
                                 Invitation.SCRIPT,
-                                JoinShellSnippet.script(
+                                JoinShellSnippet.downloadScript(
                                         token, archive.get(), digest(archive.get())));
             }
-            writes.add(view(invitation, token));
+            writes.add(toResourceView(invitation, token));
             lines.add(
-                    line(
+                    joinCommand(
                             invitation,
                             token,
                             address.get().host()
@@ -208,8 +210,8 @@ final class InvitationIssuer {
     }
 
     /** A stand-in often runs on DR's server, whose storage service may use the default agent port. */
-    private void requireNoStorage(Endpoint address) {
-        if (storages().containsKey(address)) {
+    private void requireNoStorageAt(Endpoint address) {
+        if (devicesByStorage().containsKey(address)) {
             throw new CliException(
                     ExitCode.FAILED,
                     "A storage listens at " + address + "; nothing was done.",
@@ -220,7 +222,7 @@ final class InvitationIssuer {
     }
 
     /** Returns the device address of each storage service at both sites. */
-    private Map<Endpoint, String> storages() {
+    private Map<Endpoint, String> devicesByStorage() {
         if (knownStorages == null) {
             knownStorages = readStorages();
         }
@@ -236,14 +238,14 @@ final class InvitationIssuer {
             Map<Endpoint, String> storages = new LinkedHashMap<>();
             for (ResourceView view : api.resources(Resource.Type.DEVICE.word())) {
                 DeviceResource device = DeviceResource.of(view.toResource());
-                storages.putIfAbsent(cluster.current(device.storage()), device.ip());
+                storages.putIfAbsent(cluster.currentAddress(device.storage()), device.ip());
                 Endpoint remote =
                         atDr.containsKey(device.storage())
                                 ? atDr.get(device.storage())
                                 : atDr.get(device.storage().withoutPort());
                 if (remote != null) {
                     storages.putIfAbsent(
-                            cluster.current(
+                            cluster.currentAddress(
                                     Endpoint.of(
                                             remote.host(),
                                             remote.port().orElse(device.storage().requirePort()))),
@@ -261,70 +263,72 @@ final class InvitationIssuer {
      * @param issuer the encrypted files of {@code memberCa}
      * @param isNew whether the node has never run
      */
-    Saved<JoinShellSnippet> node(
+    Saved<JoinShellSnippet> inviteNode(
             String id,
             Site site,
             String host,
-            CertificateAuthority members,
+            CertificateAuthority memberCa,
             EscrowedFiles issuer,
-            boolean first) {
+            boolean isNew) {
         String subject = PeerIdentity.NODE + "/" + id;
-        JoinToken token = token(PeerIdentity.NODE, subject);
+        JoinToken token = createToken(PeerIdentity.NODE, subject);
         List<String> hosts = new ArrayList<>(List.of(host));
         cluster.context().nodes(site).forEach(node -> hosts.add(node.rest().host()));
         Endpoint media =
-                storages().entrySet().stream()
+                devicesByStorage().entrySet().stream()
                         .filter(s -> hosts.contains(s.getKey().host()))
                         .min(Comparator.comparing(s -> !s.getKey().host().equals(host)))
                         .map(s -> Endpoint.of(s.getValue(), s.getKey().requirePort()))
                         .orElse(Endpoint.of(host, EditableResourceType.AGENT_PORT));
         Invitation invitation =
-                invitation(
+                createInvitation(
                         subject,
                         subject,
                         token,
                         InvitedMemberFolderCreator.forNode(
                                 id,
-                                deputy(members, IssuerIdentity.Scope.NODE, id),
+                                createDeputyCa(memberCa, IssuerIdentity.Scope.NODE, id),
                                 issuer.at(site),
                                 media,
-                                first));
-        return member(
-                (first ? invitation.with(Invitation.FIRST, "true") : invitation).vouchedBy(members),
+                                isNew));
+        return saveInvitation(
+                (isNew ? invitation.with(Invitation.FIRST, "true") : invitation)
+                        .vouchedBy(memberCa),
                 token,
                 host + ", as root, with the server installed");
     }
 
     /** Records and invites an operator with this id. */
-    Saved<JoinShellSnippet> operator(
-            String name, UUID id, CertificateAuthority members, EscrowedFiles issuer)
+    Saved<JoinShellSnippet> inviteOperator(
+            String name, UUID id, CertificateAuthority memberCa, EscrowedFiles issuer)
             throws IOException {
         OperatorContext context = cluster.context();
         String subject = new PeerIdentity(context.cluster(), PeerIdentity.OPERATOR, name).subject();
-        CertificateAuthority deputy = deputy(members, IssuerIdentity.Scope.OPERATOR, name);
-        JoinToken token = token(PeerIdentity.OPERATOR, subject);
+        CertificateAuthority deputy = createDeputyCa(memberCa, IssuerIdentity.Scope.OPERATOR, name);
+        JoinToken token = createToken(PeerIdentity.OPERATOR, subject);
         Invitation invitation =
-                invitation(
+                createInvitation(
                         subject,
                         subject,
                         token,
                         InvitedMemberFolderCreator.forOperator(
                                 name, deputy, issuer.withShares(context.identity()), context));
-        var _ = OperatorCommand.record(cluster, id, name, deputy.chain().getFirst());
-        return member(invitation.vouchedBy(members), token, "the machine of " + name);
+        var _ = OperatorCommand.register(cluster, id, name, deputy.chain().getFirst());
+        return saveInvitation(invitation.vouchedBy(memberCa), token, "the machine of " + name);
     }
 
-    private CertificateAuthority deputy(
-            CertificateAuthority members, IssuerIdentity.Scope scope, String id) {
-        return members.createDeputy(
+    private CertificateAuthority createDeputyCa(
+            CertificateAuthority memberCa, IssuerIdentity.Scope scope, String id) {
+        return memberCa.createDeputy(
                 scope,
                 id,
                 revocations.begin(scope.word() + "/" + id, now.minus(CertificateAuthority.EARLY)),
                 ClusterFolderCreator.MEMBER_VALIDITY);
     }
 
-    private Saved<JoinShellSnippet> member(Invitation invitation, JoinToken token, String where) {
-        return cluster.write(api -> api.putResource(view(invitation, token)))
-                .with(line(invitation, token, where));
+    private Saved<JoinShellSnippet> saveInvitation(
+            Invitation invitation, JoinToken token, String where) {
+        return cluster.write(api -> api.putResource(toResourceView(invitation, token)))
+                .with(joinCommand(invitation, token, where));
     }
 }

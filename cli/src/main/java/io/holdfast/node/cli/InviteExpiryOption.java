@@ -6,20 +6,20 @@ import picocli.CommandLine.Option;
 
 /** The option that sets how long an invitation is valid. */
 final class InviteExpiryOption {
-    private static final Duration LONGEST = Duration.ofDays(7);
+    private static final Duration MAX_VALIDITY = Duration.ofDays(7);
 
     @Option(
             names = "--valid",
             paramLabel = "TIME",
             description = "Validity of the join command, as in 30m; at most 7d. Default: 4h.")
-    private String valid = "4h";
+    private String validity = "4h";
 
-    Duration time() {
-        Duration time = TimeSpan.parse(valid);
-        if (!time.isPositive() || time.compareTo(LONGEST) > 0) {
+    Duration duration() {
+        Duration time = TimeSpan.parse(validity);
+        if (!time.isPositive() || time.compareTo(MAX_VALIDITY) > 0) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "A join command cannot be valid for " + valid + ".",
+                    "A join command cannot be valid for " + validity + ".",
                     "Give --valid a time of at most 7d.");
         }
         return time;

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
  * and so on.
  */
 final class IssuerRotation {
-    private static final String FIRST = "members";
+    private static final String FIRST_CA_NAME = "members";
 
-    private static final int SUBJECTS = 100;
+    private static final int MAX_SUBJECTS_PER_REVOCATION = 100;
 
     private final ClusterClient cluster;
 
@@ -41,18 +41,20 @@ final class IssuerRotation {
     /** Creates the next member CA, which expires with the root CA. */
     static CertificateAuthority successor(CertificateAuthority root, CertificateAuthority current) {
         return root.createIssuing(
-                name(number(current) + 1),
+                caName(generationOf(current) + 1),
                 Duration.between(now(), root.root().getNotAfter().toInstant()));
     }
 
-    private static String name(int number) {
-        return number == 1 ? FIRST : FIRST + "-" + number;
+    private static String caName(int generation) {
+        return generation == 1 ? FIRST_CA_NAME : FIRST_CA_NAME + "-" + generation;
     }
 
-    private static int number(CertificateAuthority members) {
+    private static int generationOf(CertificateAuthority memberCa) {
         try {
-            String id = IssuerIdentity.from(members.chain().getFirst()).id();
-            return id.equals(FIRST) ? 1 : Integer.parseInt(id.substring(FIRST.length() + 1));
+            String id = IssuerIdentity.from(memberCa.chain().getFirst()).id();
+            return id.equals(FIRST_CA_NAME)
+                    ? 1
+                    : Integer.parseInt(id.substring(FIRST_CA_NAME.length() + 1));
         } catch (CertificateException e) {
             throw new IllegalStateException("The member CA has no name", e);
         }
@@ -62,21 +64,21 @@ final class IssuerRotation {
         return InstantSource.system().instant();
     }
 
-    private List<String> unrevokedBefore(CertificateAuthority members) {
-        RevocationLookup revoked = RevokeSupport.known(cluster);
-        return IntStream.range(1, number(members))
-                .mapToObj(number -> "issuer/" + name(number))
+    private List<String> unrevokedPredecessors(CertificateAuthority memberCa) {
+        RevocationLookup revoked = RevokeSupport.fetchRevocations(cluster);
+        return IntStream.range(1, generationOf(memberCa))
+                .mapToObj(generation -> "issuer/" + caName(generation))
                 .filter(subject -> revoked.until(subject).isEmpty())
                 .toList();
     }
 
     /** Whether a predecessor of this CA is not revoked yet. */
-    boolean isUnfinished(CertificateAuthority members) {
-        return !unrevokedBefore(members).isEmpty();
+    boolean isUnfinished(CertificateAuthority memberCa) {
+        return !unrevokedPredecessors(memberCa).isEmpty();
     }
 
     /** Refuses a rotation that would lock out a node or revoke the approvers. */
-    void requirePossible() {
+    void checkPreconditions() {
         var _ = nodeChains();
         if (cluster.read(api -> api.approvals()).on()) {
             throw new CliException(
@@ -87,7 +89,7 @@ final class IssuerRotation {
     }
 
     /** @param missing nodes that would be cut off by a revocation of the former CA */
-    static void requireNone(List<String> missing) {
+    static void requireNoMissingNodes(List<String> missing) {
         if (!missing.isEmpty()) {
             throw new CliException(
                     ExitCode.REFUSED,
@@ -101,7 +103,7 @@ final class IssuerRotation {
     /** Returns the certificate chains of all nodes in all their roles. Fails if a node is unreachable. */
     private List<List<X509Certificate>> nodeChains() {
         List<CertificateView> all = cluster.read(api -> api.certificates());
-        requireNone(
+        requireNoMissingNodes(
                 all.stream()
                         .filter(c ->
                                 c.until() == null
@@ -114,12 +116,12 @@ final class IssuerRotation {
                 .toList();
     }
 
-    private static boolean isUnder(List<X509Certificate> chain, CertificateAuthority members) {
-        return chain.getLast().equals(members.chain().getFirst());
+    private static boolean isIssuedBy(List<X509Certificate> chain, CertificateAuthority memberCa) {
+        return chain.getLast().equals(memberCa.chain().getFirst());
     }
 
     /** Returns a validity that outlasts {@code old}, since members only accept a certificate that expires later. */
-    private static Duration outlasting(X509Certificate old) {
+    private static Duration validityBeyond(X509Certificate old) {
         Duration left = Duration.between(now(), old.getNotAfter().toInstant()).plusMinutes(1);
         return left.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0
                 ? left
@@ -127,11 +129,11 @@ final class IssuerRotation {
     }
 
     /** Reissues this operator's certificate under the CA, unless it is from that CA already. */
-    void recertifySelf(CertificateAuthority members) throws CertificateException, IOException {
+    void recertifySelf(CertificateAuthority memberCa) throws CertificateException, IOException {
         TlsMaterial own = cluster.identity();
-        if (!isUnder(own.chain(), members)) {
+        if (!isIssuedBy(own.chain(), memberCa)) {
             X509Certificate leaf = own.chain().getFirst();
-            if (!own.renew(members.renew(leaf, outlasting(leaf)))) {
+            if (!own.renew(memberCa.renew(leaf, validityBeyond(leaf)))) {
                 throw new CertificateException("The new CA ends before your certificate does");
             }
         }
@@ -142,21 +144,21 @@ final class IssuerRotation {
      *
      * @return the subjects that are revoked with them
      */
-    List<String> finish(CertificateAuthority members, String reason)
+    List<String> finish(CertificateAuthority memberCa, String reason)
             throws CertificateException, IOException {
-        List<String> former = unrevokedBefore(members);
-        recertifyNodes(members, former);
+        List<String> former = unrevokedPredecessors(memberCa);
+        recertifyNodes(memberCa, former);
         AccountSupport accounts = new AccountSupport(cluster);
         List<String> left =
-                new ArrayList<>(accounts.recertify(members, ClusterFolderCreator.MEMBER_VALIDITY));
-        new MethodStatementClient(cluster).renew();
+                new ArrayList<>(accounts.recertify(memberCa, ClusterFolderCreator.MEMBER_VALIDITY));
+        new MethodStatementClient(cluster).renewSignatures();
         left.addAll(subjects(Resource.Type.OPERATOR, PeerIdentity.OPERATOR));
         left.addAll(subjects(Resource.Type.PORTAL, PeerIdentity.PORTAL));
         left.remove(cluster.identity().identity().subject());
         String why = reason.isEmpty() ? "key rotate" : "key rotate: " + reason;
         // Also revoke them by name, so that listings show them as revoked.
-        for (List<String> some : Lists.partition(left, SUBJECTS)) {
-            var _ = RevokeSupport.revoke(cluster, some, why);
+        for (List<String> batch : Lists.partition(left, MAX_SUBJECTS_PER_REVOCATION)) {
+            var _ = RevokeSupport.revoke(cluster, batch, why);
         }
         var _ = RevokeSupport.revoke(cluster, former, why);
         return left;
@@ -168,21 +170,23 @@ final class IssuerRotation {
                 .toList();
     }
 
-    private void recertifyNodes(CertificateAuthority members, List<String> former)
+    private void recertifyNodes(CertificateAuthority memberCa, List<String> former)
             throws CertificateException {
         List<String> renewed = new ArrayList<>();
         for (List<X509Certificate> chain : nodeChains()) {
-            if (!isUnder(chain, members)) {
+            if (!isIssuedBy(chain, memberCa)) {
                 if (!former.contains(IssuerIdentity.from(chain.getLast()).subject())) {
                     throw new CertificateException("A node shows a certificate of a revoked CA");
                 }
-                renewed.add(Pem.text(members.takeOverForNode(chain, outlasting(chain.getFirst()))));
+                renewed.add(
+                        Pem.text(
+                                memberCa.takeOverForNode(chain, validityBeyond(chain.getFirst()))));
             }
         }
         var _ = cluster.write(api -> api.renewCertificates(new CertificateApi.Renewals(renewed)));
-        requireNone(
+        requireNoMissingNodes(
                 nodeChains().stream()
-                        .filter(chain -> !isUnder(chain, members))
+                        .filter(chain -> !isIssuedBy(chain, memberCa))
                         .map(chain -> chain.getFirst().getSubjectX500Principal().getName())
                         .toList());
     }

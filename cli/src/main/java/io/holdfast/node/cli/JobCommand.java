@@ -49,10 +49,10 @@ final class JobCommand {
             })
     static final class Run extends ApiCommand {
         @Parameters(index = "0", paramLabel = "INPUT", description = "HOST:PORT?READ...?LOCATION")
-        private String from = "";
+        private String inputIdentifier = "";
 
         @Parameters(index = "1", paramLabel = "OUTPUT", description = "HOST:PORT?WRITE...?LOCATION")
-        private String to = "";
+        private String outputIdentifier = "";
 
         @Option(names = "--full", description = "For a backup: read every file.")
         private boolean full;
@@ -63,7 +63,7 @@ final class JobCommand {
                 defaultValue = "true",
                 fallbackValue = "true",
                 description = "Wait for the outcome. Default: yes.")
-        private boolean waits;
+        private boolean shouldWait;
 
         @Option(
                 names = "--passphrase-file",
@@ -75,8 +75,8 @@ final class JobCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Identifier input = Identifier.parse(from);
-            Identifier target = Identifier.parse(to);
+            Identifier input = Identifier.parse(inputIdentifier);
+            Identifier target = Identifier.parse(outputIdentifier);
             if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
                 throw new CliException(
                         ExitCode.USAGE,
@@ -90,23 +90,23 @@ final class JobCommand {
             UUID id = JobCommandSupport.newId();
             Function<NodeApi, JobView> start =
                     input.param("piece").isPresent()
-                            ? restore(cluster, input, target, id, output)
-                            : backup(cluster, input, target, id);
+                            ? restoreCall(cluster, input, target, id, output)
+                            : backupCall(cluster, input, target, id);
             JobView job = JobCommandSupport.start(cluster, id, start);
-            if (waits) {
+            if (shouldWait) {
                 job = JobCommandSupport.await(cluster, job, output);
             }
-            output.result(job, JobCommandSupport.show(job));
+            output.result(job, JobCommandSupport.formatDetails(job));
             return JobCommandSupport.exitCode(job);
         }
 
-        private Function<NodeApi, JobView> backup(
+        private Function<NodeApi, JobView> backupCall(
                 ClusterClient cluster, Identifier input, Identifier target, UUID id) {
             ResourceView client = clientAt(cluster, input.endpoint());
             ClientResource view = ClientResource.of(client.toResource());
             Optional<Source> named = Source.of(input);
             if (named.isEmpty()) {
-                requireObeyed(input, view);
+                requireSupportedParams(input, view);
             }
             String source = named.isPresent() ? named.get().toString() : source(input, view);
             return api ->
@@ -121,7 +121,7 @@ final class JobCommand {
         }
 
         /** Rejects identifier parameters that the backup would ignore. */
-        private static void requireObeyed(Identifier input, ClientResource client) {
+        private static void requireSupportedParams(Identifier input, ClientResource client) {
             for (Identifier.Param param : input.params()) {
                 String name = name(param);
                 if (!List.of("files", "snap", "source:").contains(name)
@@ -143,7 +143,7 @@ final class JobCommand {
          * folder.
          */
         private static @Nullable String source(Identifier input, ClientResource client) {
-            List<String> several = values(input, "source");
+            List<String> several = paramValues(input, "source");
             if (several.isEmpty()) {
                 return input.location();
             }
@@ -158,7 +158,7 @@ final class JobCommand {
             return null;
         }
 
-        private static List<String> values(Identifier identifier, String key) {
+        private static List<String> paramValues(Identifier identifier, String key) {
             return identifier.params().stream()
                     .filter(KeyValue.class::isInstance)
                     .map(KeyValue.class::cast)
@@ -167,7 +167,7 @@ final class JobCommand {
                     .toList();
         }
 
-        private Function<NodeApi, JobView> restore(
+        private Function<NodeApi, JobView> restoreCall(
                 ClusterClient cluster,
                 Identifier input,
                 Identifier target,
@@ -176,7 +176,7 @@ final class JobCommand {
                 throws IOException {
             PieceView piece =
                     BackupSelection.find(cluster, input.param("piece").orElseThrow(), null).piece();
-            requireKeptAt(piece, input);
+            requireStoredAt(piece, input);
             String client = clientAt(cluster, target.endpoint()).id().toString();
             Identifier place = Source.where(target);
             Optional<Source> named = Source.of(place);
@@ -194,7 +194,7 @@ final class JobCommand {
                             .or(() -> named.flatMap(n -> folderOf(piece, n)))
                             .orElse(null);
             String grant =
-                    ReadGrantIssuer.make(cluster, piece.piece(), client, passphraseFile, output);
+                    ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
             return api ->
                     api.startRestore(
                             new Requests.Restore(
@@ -202,7 +202,7 @@ final class JobCommand {
                                     client,
                                     Source.place(place),
                                     from,
-                                    values(target, "include"),
+                                    paramValues(target, "include"),
                                     Overwrite.of(target).word(),
                                     target.has("dry-run"),
                                     target.has("numeric-owners"),
@@ -210,7 +210,7 @@ final class JobCommand {
                                     grant));
         }
 
-        private static void requireKeptAt(PieceView piece, Identifier input) {
+        private static void requireStoredAt(PieceView piece, Identifier input) {
             if (Stream.of(piece.location().logical(), piece.location().physical())
                     .filter(Objects::nonNull)
                     .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
@@ -247,12 +247,13 @@ final class JobCommand {
             return param instanceof KeyValue(String key, _) ? key + ":" : param.value();
         }
 
-        private static List<ResourceView> all(ClusterClient cluster, Resource.Type type) {
+        private static List<ResourceView> fetchResources(
+                ClusterClient cluster, Resource.Type type) {
             return cluster.read(api -> api.resources(type.word()));
         }
 
         private static ResourceView clientAt(ClusterClient cluster, Endpoint address) {
-            return all(cluster, Resource.Type.CLIENT).stream()
+            return fetchResources(cluster, Resource.Type.CLIENT).stream()
                     .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
                     .findFirst()
                     .orElseThrow(() ->

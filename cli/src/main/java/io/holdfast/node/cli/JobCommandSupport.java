@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts, watches and prints jobs for commands. */
 final class JobCommandSupport {
-    private static final long PATIENCE_NANOS = 60_000_000_000L;
+    private static final long NO_RESPONSE_TIMEOUT_NANOS = 60_000_000_000L;
 
     /** How long the other site may be unreachable before the command stops waiting for it. */
-    private static final long AWAY_NANOS = 5_000_000_000L;
+    private static final long OTHER_SITE_TIMEOUT_NANOS = 5_000_000_000L;
 
     /** How often to check for {@link #BLOCKING_PROBLEMS} while waiting for the other site. */
-    private static final long STUCK_NANOS = 45_000_000_000L;
+    private static final long PROBLEM_CHECK_INTERVAL_NANOS = 45_000_000_000L;
 
-    private static final List<String> STUCK = List.of("damage", "unreachable");
+    private static final List<String> BLOCKING_PROBLEMS = List.of("damage", "unreachable");
 
     private JobCommandSupport() {}
 
@@ -67,9 +67,9 @@ final class JobCommandSupport {
      */
     static JobView await(ClusterClient cluster, JobView started, CommandOutput output) {
         JobView job = started;
-        boolean toldOfWait = false;
-        long heard = System.nanoTime();
-        long began = heard;
+        boolean waitReported = false;
+        long lastContact = System.nanoTime();
+        long began = lastContact;
         try (CommandOutput.Progress progress = output.progress();
                 InterruptNotice _ =
                         new InterruptNotice(
@@ -82,9 +82,9 @@ final class JobCommandSupport {
                                         + "; to cancel it: holdfast jobs "
                                         + started.id()
                                         + " --cancel")) {
-            while (job.state() == JobView.State.OPEN || goesOn(job, heard)) {
-                if (!toldOfWait && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
-                    toldOfWait = true;
+            while (job.state() == JobView.State.OPEN || mayContinue(job, lastContact)) {
+                if (!waitReported && job.progress().phase().startsWith(JobView.Progress.WAITS)) {
+                    waitReported = true;
                     progress.note(
                             "The job "
                                     + job.progress().phase()
@@ -93,25 +93,25 @@ final class JobCommandSupport {
                 }
                 progress.show(progressLine(job));
                 try {
-                    pause(began);
+                    sleepBeforePoll(began);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
-                    throw unknown(job, "the command was interrupted", e);
+                    throw unknownOutcome(job, "the command was interrupted", e);
                 }
                 try {
                     UUID next = job.continuedBy();
                     UUID id = next == null ? job.id() : next;
                     JobView now = cluster.poll(api -> api.job(id));
                     if (now.state() == JobView.State.OPEN || now.state() != job.state()) {
-                        heard = System.nanoTime();
+                        lastContact = System.nanoTime();
                     }
                     job = now;
                 } catch (ApiException e) {
                     boolean gone =
                             e.kind() != ApiException.Kind.UNAVAILABLE
                                     && e.kind() != ApiException.Kind.NOT_FOUND;
-                    if (gone || System.nanoTime() - heard > PATIENCE_NANOS) {
-                        throw unknown(job, String.valueOf(e.getMessage()), e);
+                    if (gone || System.nanoTime() - lastContact > NO_RESPONSE_TIMEOUT_NANOS) {
+                        throw unknownOutcome(job, String.valueOf(e.getMessage()), e);
                     }
                 }
             }
@@ -120,23 +120,23 @@ final class JobCommandSupport {
     }
 
     /** Sleeps for a twentieth of the elapsed time (30 to 400 ms), so that the end of a short job is noticed promptly. */
-    static void pause(long beganNanos) throws InterruptedException {
+    static void sleepBeforePoll(long beganNanos) throws InterruptedException {
         Thread.sleep(Math.clamp((System.nanoTime() - beganNanos) / 20_000_000, 30, 400));
     }
 
     /** Prints a notice if the command is terminated, as by Ctrl-C, while it waits for a job. */
     static final class InterruptNotice implements AutoCloseable {
-        private final Thread hook;
+        private final Thread shutdownHook;
 
         InterruptNotice(CommandOutput.Progress progress, String line) {
-            hook = new Thread(() -> progress.note(line), "farewell");
-            Runtime.getRuntime().addShutdownHook(hook);
+            shutdownHook = new Thread(() -> progress.note(line), "farewell");
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
         }
 
         @Override
         public void close() {
             try {
-                Runtime.getRuntime().removeShutdownHook(hook);
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
                 // The JVM is already shutting down, and the hook is running.
             }
@@ -144,10 +144,11 @@ final class JobCommandSupport {
     }
 
     /** Whether a checkpointed backup has a successor job, or may get one soon. */
-    private static boolean goesOn(JobView job, long since) {
+    private static boolean mayContinue(JobView job, long since) {
         return job.state() == JobView.State.CHECKPOINTED
                 && job.jobKind().writesBackup()
-                && (job.continuedBy() != null || System.nanoTime() - since < PATIENCE_NANOS);
+                && (job.continuedBy() != null
+                        || System.nanoTime() - since < NO_RESPONSE_TIMEOUT_NANOS);
     }
 
     /**
@@ -159,30 +160,31 @@ final class JobCommandSupport {
     static JobView awaitGreen(
             ClusterClient cluster, JobView ended, @Nullable GreenAt level, CommandOutput output) {
         JobView job = ended;
-        long heard = System.nanoTime();
+        long lastContact = System.nanoTime();
         long away = 0;
-        long looked = heard;
-        long began = heard;
+        long lastCheck = lastContact;
+        long began = lastContact;
         try (CommandOutput.Progress progress = output.progress()) {
-            while (waits(job, level) && away < AWAY_NANOS) {
+            while (isAwaitingLevel(job, level) && away < OTHER_SITE_TIMEOUT_NANOS) {
                 progress.show(
                         "backup "
                                 + job.clientName()
                                 + "  complete, waiting for the other site"
                                 + (job.safety().away() ? " (unreachable)" : "")
-                                + CliFormat.atRisk(job.safety().rpoAtRisk()));
+                                + CliFormat.rpoRiskSuffix(job.safety().rpoAtRisk()));
                 long asked = System.nanoTime();
                 try {
-                    pause(began);
+                    sleepBeforePoll(began);
                     UUID id = job.id();
                     job = cluster.poll(api -> api.job(id));
-                    heard = System.nanoTime();
-                    away = job.safety().away() ? away + heard - asked : 0;
-                    if (heard - looked > STUCK_NANOS && waits(job, level)) {
-                        looked = heard;
+                    lastContact = System.nanoTime();
+                    away = job.safety().away() ? away + lastContact - asked : 0;
+                    if (lastContact - lastCheck > PROBLEM_CHECK_INTERVAL_NANOS
+                            && isAwaitingLevel(job, level)) {
+                        lastCheck = lastContact;
                         List<StatusView.Need> stuck =
                                 cluster.read(NodeApi::status).needs().stream()
-                                        .filter(n -> STUCK.contains(n.kind()))
+                                        .filter(n -> BLOCKING_PROBLEMS.contains(n.kind()))
                                         .toList();
                         stuck.forEach(n -> progress.note("! " + n.line()));
                         if (!stuck.isEmpty()) {
@@ -193,8 +195,8 @@ final class JobCommandSupport {
                     Thread.currentThread().interrupt();
                     return job;
                 } catch (ApiException e) {
-                    if (System.nanoTime() - heard > PATIENCE_NANOS) {
-                        throw unknown(job, String.valueOf(e.getMessage()), e);
+                    if (System.nanoTime() - lastContact > NO_RESPONSE_TIMEOUT_NANOS) {
+                        throw unknownOutcome(job, String.valueOf(e.getMessage()), e);
                     }
                 }
             }
@@ -202,31 +204,31 @@ final class JobCommandSupport {
         return job;
     }
 
-    private static GreenAt wanted(JobView job, @Nullable GreenAt level) {
+    private static GreenAt targetLevel(JobView job, @Nullable GreenAt level) {
         return level == null ? GreenAt.ofWord(job.safety().greenAt()) : level;
     }
 
     /** Whether a successful backup has not reached the level yet, but still can. */
-    private static boolean waits(JobView job, @Nullable GreenAt level) {
+    private static boolean isAwaitingLevel(JobView job, @Nullable GreenAt level) {
         String reached = job.safety().reached();
         return job.jobKind().writesBackup()
                 && job.state().succeeded()
                 && !reached.equals("none")
-                && GreenAt.ofWord(reached).compareTo(wanted(job, level)) < 0;
+                && GreenAt.ofWord(reached).compareTo(targetLevel(job, level)) < 0;
     }
 
     /** Like {@link #exitCode(JobView)}, but {@link ExitCode#UNKNOWN} for a backup that has not reached the level. */
     static int exitCode(JobView job, @Nullable GreenAt level) {
-        return waits(job, level) || lost(job) ? ExitCode.UNKNOWN : exitCode(job);
+        return isAwaitingLevel(job, level) || isBackupLost(job) ? ExitCode.UNKNOWN : exitCode(job);
     }
 
-    private static boolean lost(JobView job) {
+    private static boolean isBackupLost(JobView job) {
         return job.jobKind().writesBackup()
                 && job.state().succeeded()
                 && job.safety().reached().equals("none");
     }
 
-    private static ApiException unknown(JobView job, String why, Exception cause) {
+    private static ApiException unknownOutcome(JobView job, String why, Exception cause) {
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
                 "The outcome of " + job.kind() + " job " + job.id() + " is not known: " + why,
@@ -260,34 +262,34 @@ final class JobCommandSupport {
         };
     }
 
-    static String protection(Protection protection) {
+    static String formatProtection(Protection protection) {
         return protection == Protection.NOT_APPLICABLE ? "-" : protection.name();
     }
 
-    static String show(JobView job) {
+    static String formatDetails(JobView job) {
         JobView.Progress p = job.progress();
         StringBuilder text = new StringBuilder();
         text.append(title(job)).append('\n');
         if (!job.message().isEmpty()) {
             text.append("  ").append(job.message()).append('\n');
         }
-        line(text, "job", job.id().toString());
+        appendLine(text, "job", job.id().toString());
         UUID piece = job.piece();
         if (piece != null) {
-            line(text, "backup", piece.toString());
+            appendLine(text, "backup", piece.toString());
         }
         if (job.continues() != null) {
-            line(text, "resumes", "job " + job.continues() + ", which was checkpointed");
+            appendLine(text, "resumes", "job " + job.continues() + ", which was checkpointed");
         }
         if (job.continuedBy() != null) {
-            line(text, "resumed", "as job " + job.continuedBy());
+            appendLine(text, "resumed", "as job " + job.continuedBy());
         }
-        line(
+        appendLine(
                 text,
                 "started",
-                CliFormat.time(job.started()) + Verbose.only("  epoch " + job.epoch()));
+                CliFormat.time(job.started()) + Verbose.ifOn("  epoch " + job.epoch()));
         boolean backup = job.jobKind().writesBackup();
-        line(
+        appendLine(
                 text,
                 "files",
                 CliFormat.count(p.files())
@@ -299,7 +301,7 @@ final class JobCommandSupport {
                                                 + CliFormat.count(p.filesUnchanged())
                                                 + " unchanged"));
         if (backup) {
-            line(
+            appendLine(
                     text,
                     "bytes",
                     CliFormat.bytes(p.sourceBytes())
@@ -317,7 +319,7 @@ final class JobCommandSupport {
                                             " (%.1f %% of its size)",
                                             100.0 * p.bytesStored() / p.sourceBytes())));
         } else {
-            line(
+            appendLine(
                     text,
                     "bytes",
                     CliFormat.bytes(p.bytesRead())
@@ -326,7 +328,7 @@ final class JobCommandSupport {
                                     : job.state() == JobView.State.FAILED ? " read" : " restored"));
         }
         Long first = p.firstByteMillis();
-        line(
+        appendLine(
                 text,
                 "time",
                 CliFormat.seconds(p.seconds())
@@ -340,7 +342,7 @@ final class JobCommandSupport {
                                 : ", first byte after " + CliFormat.millis(first)));
         if (job.protection() != Protection.NOT_APPLICABLE) {
             Double seconds = job.protectedSeconds();
-            line(
+            appendLine(
                     text,
                     "safety",
                     job.protection()
@@ -351,20 +353,21 @@ final class JobCommandSupport {
         }
         JobView.Safety safety = job.safety();
         if (Verbose.isOn() || safety.waitsFor() != null) {
-            line(text, "metadata", safety.level() + CliFormat.atRisk(safety.rpoAtRisk()));
+            appendLine(
+                    text, "metadata", safety.level() + CliFormat.rpoRiskSuffix(safety.rpoAtRisk()));
         }
         for (JobView.Pair pair : job.identifiers()) {
             if (Verbose.isOn()
                     || pair.input().refusal() != null
                     || pair.output().refusal() != null) {
-                identifier(text, "input", pair.input());
-                identifier(text, "output", pair.output());
+                appendIdentifier(text, "input", pair.input());
+                appendIdentifier(text, "output", pair.output());
             } else if (job.jobKind() == JobKind.RESTORE) {
-                line(text, "target", Source.place(Identifier.parse(pair.output().logical())));
+                appendLine(text, "target", Source.place(Identifier.parse(pair.output().logical())));
             }
         }
         for (JobView.LogLine log : job.log()) {
-            line(
+            appendLine(
                     text,
                     Letters.lower(log.level()),
                     log.path().isEmpty() ? log.message() : log.path() + ": " + log.message());
@@ -396,23 +399,23 @@ final class JobCommandSupport {
                 + ": "
                 + job.state()
                 + (job.warnings() > 0 ? ", " + Counts.of(job.warnings(), "warning") : "")
-                + green(job);
+                + greenSuffix(job);
     }
 
     /** Returns a suffix such as {@code , green (dr-log)} or {@code , waiting for the other site}; empty if neither applies. */
-    static String green(JobView job) {
+    static String greenSuffix(JobView job) {
         JobView.Safety safety = job.safety();
         if (!job.jobKind().writesBackup()) {
             return "";
         }
         String waitsFor = safety.waitsFor();
         return waitsFor != null
-                ? ", waiting for the other site" + Verbose.only(" (" + waitsFor + ")")
+                ? ", waiting for the other site" + Verbose.ifOn(" (" + waitsFor + ")")
                 : safety.green() ? ", green (" + safety.reached() + ")" : "";
     }
 
     /** Returns the suffix {@code , continues as JOB} or {@code , will continue}; empty unless the job is a checkpointed backup. */
-    static String successor(JobView job) {
+    static String successorSuffix(JobView job) {
         if (job.state() != JobView.State.CHECKPOINTED || !job.jobKind().writesBackup()) {
             return "";
         }
@@ -421,18 +424,19 @@ final class JobCommandSupport {
                 : ", continues as " + job.continuedBy();
     }
 
-    private static void identifier(StringBuilder text, String name, IdentifierView identifier) {
-        line(text, name, identifier.logical());
+    private static void appendIdentifier(
+            StringBuilder text, String name, IdentifierView identifier) {
+        appendLine(text, name, identifier.logical());
         String physical = identifier.physical();
         String refusal = identifier.refusal();
         if (physical != null && !physical.equals(identifier.logical())) {
-            line(text, "", "-> " + physical);
+            appendLine(text, "", "-> " + physical);
         } else if (refusal != null) {
-            line(text, "", "-> refused: " + refusal);
+            appendLine(text, "", "-> refused: " + refusal);
         }
     }
 
-    private static void line(StringBuilder text, String name, String value) {
+    private static void appendLine(StringBuilder text, String name, String value) {
         text.append(String.format(Locale.ROOT, "  %-8s %s%n", name, value));
     }
 }

@@ -55,37 +55,37 @@ final class JobIdentifierCommand {
                 index = "0",
                 paramLabel = "ID",
                 description = "host:port?METHOD:params?location")
-        private String text = "";
+        private String identifierText = "";
 
         @Option(names = "--json", description = "Print one JSON value on stdout.")
         private boolean json;
 
         @Override
         public Integer call() {
-            Identifier id = Identifier.parse(text);
+            Identifier id = Identifier.parse(identifierText);
             List<Map<String, String>> params = new ArrayList<>();
-            StringBuilder show = new StringBuilder();
-            show.append("host      ").append(id.endpoint().host()).append('\n');
-            id.endpoint().port().ifPresent(p -> show.append("port      ").append(p).append('\n'));
-            show.append("method    ").append(id.method()).append('\n');
+            StringBuilder report = new StringBuilder();
+            report.append("host      ").append(id.endpoint().host()).append('\n');
+            id.endpoint().port().ifPresent(p -> report.append("port      ").append(p).append('\n'));
+            report.append("method    ").append(id.method()).append('\n');
             for (Identifier.Param param : id.params()) {
                 Map<String, String> one = new LinkedHashMap<>();
                 switch (param) {
                     case Identifier.Param.Positional p -> {
                         one.put("value", p.value());
-                        show.append("param     ").append(p.value()).append('\n');
+                        report.append("param     ").append(p.value()).append('\n');
                     }
                     case Identifier.Param.KeyValue kv -> {
                         one.put("key", kv.key());
                         one.put("value", kv.value());
-                        show.append("param     ").append(kv.key()).append(" = ");
-                        show.append(kv.value()).append('\n');
+                        report.append("param     ").append(kv.key()).append(" = ");
+                        report.append(kv.value()).append('\n');
                     }
                 }
                 params.add(one);
             }
-            show.append("location  ").append(id.location().isEmpty() ? "-" : id.location());
-            show.append("\ncanonical ").append(id).append('\n');
+            report.append("location  ").append(id.location().isEmpty() ? "-" : id.location());
+            report.append("\ncanonical ").append(id).append('\n');
             Map<String, Object> value = new LinkedHashMap<>();
             value.put("host", id.endpoint().host());
             id.endpoint().port().ifPresent(p -> value.put("port", p));
@@ -94,7 +94,7 @@ final class JobIdentifierCommand {
             value.put("location", id.location());
             value.put("canonical", id.toString());
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
-                    .result(value, show.toString());
+                    .result(value, report.toString());
             return ExitCode.DONE;
         }
     }
@@ -118,7 +118,7 @@ final class JobIdentifierCommand {
         @Spec CommandSpec spec = CommandSpec.create();
 
         @Parameters(index = "0", paramLabel = "ID", description = "A logical identifier.")
-        private String text = "";
+        private String identifierText = "";
 
         @Option(
                 names = "--site",
@@ -130,7 +130,7 @@ final class JobIdentifierCommand {
                 names = "--replication",
                 paramLabel = "FILE",
                 description = "Work offline from these rows.")
-        private @Nullable Path rows;
+        private @Nullable Path replicationFile;
 
         private CommandOutput output() {
             return new CommandOutput(
@@ -139,43 +139,47 @@ final class JobIdentifierCommand {
 
         @Override
         public Integer call() throws Exception {
-            Identifier identifier = Identifier.parse(text);
+            Identifier identifier = Identifier.parse(identifierText);
             IdentifierView view;
-            if (rows != null) {
-                view = resolve(identifier, site == null ? "dr" : site, offline(rows));
+            if (replicationFile != null) {
+                view =
+                        resolve(
+                                identifier,
+                                site == null ? "dr" : site,
+                                readAddressMap(replicationFile));
             } else {
                 try (ClusterClient cluster =
                         ClusterClient.open(options.context(), output()::note)) {
                     view =
                             site == null
                                     ? cluster.read(api -> api.resolve(identifier.toString()))
-                                    : resolve(identifier, site, online(cluster));
+                                    : resolve(identifier, site, fetchAddressMap(cluster));
                 }
             }
-            StringBuilder show = new StringBuilder();
-            show.append("logical   ").append(view.logical()).append('\n');
-            show.append("physical  ")
+            StringBuilder report = new StringBuilder();
+            report.append("logical   ").append(view.logical()).append('\n');
+            report.append("physical  ")
                     .append(
                             view.physical() != null
                                     ? view.physical()
                                     : "refused: " + view.refusal())
                     .append('\n');
             for (IdentifierView.Rewrite r : view.rewrites()) {
-                show.append("  ").append(r.where()).append(": ").append(r.from()).append(" -> ");
-                show.append(r.to()).append("  (").append(r.rule()).append(")\n");
+                report.append("  ").append(r.where()).append(": ").append(r.from()).append(" -> ");
+                report.append(r.to()).append("  (").append(r.rule()).append(")\n");
             }
-            output().result(view, show.toString());
+            output().result(view, report.toString());
             return view.physical() != null ? ExitCode.DONE : ExitCode.REFUSED;
         }
 
-        private static AddressMap online(ClusterClient cluster) {
+        private static AddressMap fetchAddressMap(ClusterClient cluster) {
             return AddressMap.of(
                     cluster.read(api -> api.resources(null)).stream()
                             .map(ResourceView::toResource)
                             .toList());
         }
 
-        private static AddressMap offline(Path file) throws IOException {
+        private static AddressMap readAddressMap(Path file) throws IOException {
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw new CliException(

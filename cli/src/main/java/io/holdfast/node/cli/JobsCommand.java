@@ -41,12 +41,12 @@ final class JobsCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         if (id != null) {
-            UUID one = id.job(cluster);
+            UUID one = id.resolveJob(cluster);
             JobView job =
                     cancel
                             ? cluster.write(api -> api.cancelJob(one))
                             : cluster.read(api -> api.job(one));
-            output.result(job, JobCommandSupport.show(job));
+            output.result(job, JobCommandSupport.formatDetails(job));
             return ExitCode.DONE;
         }
         if (cancel) {
@@ -79,13 +79,13 @@ final class JobsCommand extends ApiCommand {
                                                     .startsWith(JobView.Progress.WAITS)
                                     ? ", " + job.progress().phase()
                                     : "")
-                            + JobCommandSupport.green(job)
-                            + JobCommandSupport.successor(job),
+                            + JobCommandSupport.greenSuffix(job)
+                            + JobCommandSupport.successorSuffix(job),
                     CliFormat.time(job.started()),
                     CliFormat.seconds(job.progress().seconds()),
                     CliFormat.bytes(job.progress().bytesRead()),
                     CliFormat.bytes(job.progress().bytesStored()),
-                    JobCommandSupport.protection(job.protection()),
+                    JobCommandSupport.formatProtection(job.protection()),
                     job.safety().level().name());
         }
         output.result(

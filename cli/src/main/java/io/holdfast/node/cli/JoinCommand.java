@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {"", "Example: holdfast join --token-file token.txt"})
 final class JoinCommand implements Callable<Integer> {
-    private static final Path SERVERS = Path.of("/srv/holdfast");
+    private static final Path DEFAULT_SERVER_DIR = Path.of("/srv/holdfast");
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -54,7 +54,7 @@ final class JoinCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print one JSON value on stdout.")
     private boolean json;
 
-    private JoinToken token() throws IOException {
+    private JoinToken readToken() throws IOException {
         if (tokenFile != null) {
             try (InputStream in = Files.newInputStream(tokenFile)) {
                 return JoinToken.read(in);
@@ -66,35 +66,37 @@ final class JoinCommand implements Callable<Integer> {
         return JoinToken.read(System.in);
     }
 
-    private Path dirOr(Path usual) {
-        return (dir == null ? usual : dir).toAbsolutePath().normalize();
+    private Path dirOrDefault(Path defaultDir) {
+        return (dir == null ? defaultDir : dir).toAbsolutePath().normalize();
     }
 
     @Override
     public Integer call() throws IOException, ConfigException {
         CommandOutput output =
                 new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-        JoinToken token = token();
+        JoinToken token = readToken();
         try {
             if (token.role().equals(PeerIdentity.AGENT)) {
                 AgentJoinCommand.Joined joined =
                         AgentJoinCommand.join(
                                 token,
-                                dirOr(AgentJoinCommand.usualFolder()),
+                                dirOrDefault(AgentJoinCommand.usualFolder()),
                                 !noStart,
                                 output::note);
                 output.result(joined.fields(), joined.text());
                 return joined.exitCode();
             }
             boolean isNode = token.role().equals(PeerIdentity.NODE);
-            Path folder = dirOr(isNode ? SERVERS : CommonOptions.usualFolder());
+            Path folder = dirOrDefault(isNode ? DEFAULT_SERVER_DIR : CommonOptions.defaultFolder());
             JoinClient client = new JoinClient(token, folder, output::note);
             InvitedMemberFolderCreator join =
                     new InvitedMemberFolderCreator(
                             client.claim(), InstantSource.system(), new SecureRandom());
             Path file = isNode ? join.node(folder) : join.operator(folder);
             String next =
-                    isNode ? next(folder, NodeConfig.load(file)) : CommonOptions.howToUse(file);
+                    isNode
+                            ? startInstructions(folder, NodeConfig.load(file))
+                            : CommonOptions.usageHint(file);
             client.done().ifPresent(output::note);
             output.result(
                     Map.of(token.role(), join.id(), isNode ? "config" : "context", file.toString()),
@@ -109,19 +111,19 @@ final class JoinCommand implements Callable<Integer> {
     }
 
     /** Whether the nodes of a cluster's folder are started by systemd. */
-    static boolean hasUnits(Path folder) {
-        return folder.toAbsolutePath().normalize().equals(SERVERS)
+    static boolean usesSystemd(Path folder) {
+        return folder.toAbsolutePath().normalize().equals(DEFAULT_SERVER_DIR)
                 && Files.isDirectory(Path.of("/run/systemd/system"));
     }
 
-    private static String next(Path folder, NodeConfig node) {
+    private static String startInstructions(Path folder, NodeConfig node) {
         if (Files.notExists(node.roleFile())) {
             return "It has lost its voting state. Before it starts: holdfast readmit --config "
                     + node.file();
         }
         boolean again = Files.exists(node.data().resolve("raft"));
         return (again ? "Start it again: " : "Start it: ")
-                + (hasUnits(folder)
+                + (usesSystemd(folder)
                         ? (again ? "systemctl restart" : "systemctl enable --now")
                                 + " holdfast-server@"
                                 + node.node()

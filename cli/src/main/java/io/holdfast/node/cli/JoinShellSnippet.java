@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  */
 record JoinShellSnippet(String invitation, String where, String line, String token, String until) {
     /** Returns the join command for a machine with Holdfast installed. */
-    static String installed(JoinToken token) {
+    static String plainCommand(JoinToken token) {
         return "echo '"
                 + token.print()
                 + "' | "
@@ -38,11 +38,13 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
      * Returns the join command for a machine without Holdfast. It pins the script's digest, and the script pins the agent's, so
      * neither the network nor a server controls what runs as root.
      */
-    static String fetching(JoinToken token, String script) {
+    static String downloadingCommand(JoinToken token, String script) {
         return "f=$(mktemp) && { "
                 + token.doors().stream()
-                        .map(door ->
-                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '" + url(token, door) + "'")
+                        .map(endpoint ->
+                                "curl -fsSgkm9 --noproxy '*' -o \"$f\" '"
+                                        + url(token, endpoint)
+                                        + "'")
                         .collect(Collectors.joining(" || "))
                 + " || ! echo 'Line used or expired (410), or port closed. If it has worked here before, all is done."
                 + " Else after 410, get a new one: holdfast client enrol NAME'; } && echo \""
@@ -53,12 +55,12 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
     }
 
     /** Returns the script that downloads the archive, verifies its digest and installs it. */
-    static String script(JoinToken token, Path archive, String digest) throws IOException {
-        return installing("join.sh", digest)
+    static String downloadScript(JoinToken token, Path archive, String digest) throws IOException {
+        return withInstallScript("join.sh", digest)
                 .replace(
                         "{{urls}}",
                         token.doors().stream()
-                                .map(door -> "'" + url(token, door) + "/agent'")
+                                .map(endpoint -> "'" + url(token, endpoint) + "/agent'")
                                 .collect(Collectors.joining(" ")))
                 .replace("{{bytes}}", Long.toString(2 * Files.size(archive)));
     }
@@ -66,7 +68,7 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
     /** Writes a self-contained installer: a script with the token, followed by the agent archive. */
     void writeBootstrap(Path archive, Path file) throws IOException {
         String script =
-                installing("bootstrap.sh", JoinToken.digest(archive))
+                withInstallScript("bootstrap.sh", JoinToken.digest(archive))
                         .replace("{{bytes}}", Long.toString(Files.size(archive)))
                         .replace("{{until}}", until)
                         .replace("{{token}}", token)
@@ -78,19 +80,20 @@ record JoinShellSnippet(String invitation, String where, String line, String tok
     }
 
     /** Concatenates a script that obtains the archive with the script that installs it. */
-    private static String installing(String obtains, String digest) throws IOException {
-        return (resource(obtains) + resource("install.sh")).replace("{{sha256}}", digest);
+    private static String withInstallScript(String scriptName, String digest) throws IOException {
+        return (readResource(scriptName) + readResource("install.sh"))
+                .replace("{{sha256}}", digest);
     }
 
-    private static String resource(String name) throws IOException {
+    private static String readResource(String name) throws IOException {
         try (InputStream in =
                 Objects.requireNonNull(JoinShellSnippet.class.getResourceAsStream(name))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
     }
 
-    private static String url(JoinToken token, Endpoint door) {
-        return "https://" + door + "/join/" + token.invitation();
+    private static String url(JoinToken token, Endpoint endpoint) {
+        return "https://" + endpoint + "/join/" + token.invitation();
     }
 
     /** Returns the command with instructions for the user. */

@@ -51,12 +51,12 @@ final class KeyCommand {
     private record Shown(
             String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
 
-    static List<ResourceView> all(ClusterClient cluster) {
+    static List<ResourceView> fetchKeys(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
     }
 
-    private static ResourceView named(ClusterClient cluster, String name) {
-        return all(cluster).stream()
+    private static ResourceView requireKey(ClusterClient cluster, String name) {
+        return fetchKeys(cluster).stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -66,7 +66,7 @@ final class KeyCommand {
                                 "See: holdfast key list."));
     }
 
-    private static List<Shown> shown(ClusterClient cluster, List<ResourceView> keys)
+    private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys)
             throws IOException {
         List<ClientResource> clients =
                 cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
@@ -90,7 +90,7 @@ final class KeyCommand {
         return shown;
     }
 
-    private static String table(List<Shown> keys) {
+    private static String formatTable(List<Shown> keys) {
         CliFormat.Table table =
                 new CliFormat.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
         keys.forEach(k ->
@@ -102,16 +102,17 @@ final class KeyCommand {
         return table.toString();
     }
 
-    static List<DomainKeyResource> keys(List<ResourceView> views) {
+    static List<DomainKeyResource> toDomainKeys(List<ResourceView> views) {
         return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
     }
 
     /** Returns an opener for the cluster's domain keys. The caller wipes the passphrase. */
     static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
-        return DomainKeyOpener.of(keys(all(cluster)), passphrase);
+        return DomainKeyOpener.of(toDomainKeys(fetchKeys(cluster)), passphrase);
     }
 
-    static UnlockedDomainKeys open(DomainKeyResource key, DomainKeyOpener keys) throws IOException {
+    static UnlockedDomainKeys unlock(DomainKeyResource key, DomainKeyOpener keys)
+            throws IOException {
         try {
             return keys.open(key);
         } catch (WrongPassphrase e) {
@@ -123,7 +124,7 @@ final class KeyCommand {
     }
 
     /** Creates a domain key, and saves its enrolment key for this operator. The passphrase must have been verified. */
-    static Saved<ResourceView> make(ClusterClient cluster, String name, DomainKeyOpener keys)
+    static Saved<ResourceView> createKey(ClusterClient cluster, String name, DomainKeyOpener keys)
             throws IOException {
         DomainKeyResource key;
         try {
@@ -133,7 +134,7 @@ final class KeyCommand {
         }
         ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
         // Save the enrolment key first: it is harmless if the write below fails.
-        DomainEnrolmentKey.of(key.domain(), open(key, keys)).save(cluster.context().identity());
+        DomainEnrolmentKey.of(key.domain(), unlock(key, keys)).save(cluster.context().identity());
         return cluster.write(api -> api.putResource(resource));
     }
 
@@ -143,16 +144,16 @@ final class KeyCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description = "First line: the passphrase. Default: ask.")
-        private @Nullable Path file;
+        private @Nullable Path passphraseFile;
 
         @Override
         final int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            char[] passphrase = PassphraseReader.read(file, false);
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
-                List<ResourceView> keys = all(cluster);
-                DomainKeyOpener opener = DomainKeyOpener.of(keys(keys), passphrase);
-                for (DomainKeyResource key : keys(keys)) {
-                    var _ = open(key, opener);
+                List<ResourceView> keys = fetchKeys(cluster);
+                DomainKeyOpener opener = DomainKeyOpener.of(toDomainKeys(keys), passphrase);
+                for (DomainKeyResource key : toDomainKeys(keys)) {
+                    var _ = unlock(key, opener);
                 }
                 run(cluster, output, keys.stream().map(ResourceView::name).toList(), opener);
                 return ExitCode.DONE;
@@ -195,9 +196,9 @@ final class KeyCommand {
                         "Key " + name + " already exists; nothing was changed.",
                         "Choose another name.");
             }
-            Saved<ResourceView> saved = make(cluster, name, opener);
+            Saved<ResourceView> saved = createKey(cluster, name, opener);
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
-            output.saved(
+            output.printSaved(
                     saved.with(new Shown(name, domain, List.of(), true, false)),
                     "Key "
                             + name
@@ -215,8 +216,8 @@ final class KeyCommand {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            List<Shown> keys = shown(cluster, all(cluster));
-            output.result(keys, table(keys));
+            List<Shown> keys = summarize(cluster, fetchKeys(cluster));
+            output.result(keys, formatTable(keys));
             return ExitCode.DONE;
         }
     }
@@ -232,9 +233,9 @@ final class KeyCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Shown key = shown(cluster, List.of(named(cluster, name))).getFirst();
+            Shown key = summarize(cluster, List.of(requireKey(cluster, name))).getFirst();
             String clients = key.clients().isEmpty() ? "none" : String.join(", ", key.clients());
-            output.result(key, table(List.of(key)) + "\nClients: " + clients);
+            output.result(key, formatTable(List.of(key)) + "\nClients: " + clients);
             return ExitCode.DONE;
         }
     }
@@ -271,14 +272,14 @@ final class KeyCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            UUID id = named(cluster, name).id();
+            UUID id = requireKey(cluster, name).id();
             if (name.equals(ClusterFolderCreator.DOMAIN_KEY)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Key " + name + " cannot be removed: it is the default for clients.",
                         "");
             }
-            output.saved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
+            output.printSaved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
             return ExitCode.DONE;
         }
     }

@@ -19,17 +19,17 @@ final class KeyFileAccessCheck {
      * @return a warning if the node needs this command's environment to find the key
      * @throws CliException if the key is the caller's and the node runs as another user
      */
-    static Optional<String> check(AccessKeySource source, String caller, String node) {
+    static Optional<String> check(AccessKeySource source, String caller, String nodeUser) {
         if (!source.isOfProcess()) {
             return Optional.empty();
         }
-        if (!caller.equals(node)) {
+        if (!caller.equals(nodeUser)) {
             throw new CliException(
                     ExitCode.REFUSED,
                     "The key would come from %s, but this command runs as %s and the node as %s. Nothing was changed."
-                            .formatted(source.description(), caller, node),
+                            .formatted(source.description(), caller, nodeUser),
                     "Put the key into a file and name it with --credentials, or run this as "
-                            + node
+                            + nodeUser
                             + " in the node's environment.");
         }
         return Optional.of(
@@ -44,39 +44,39 @@ final class KeyFileAccessCheck {
      * @return a warning if the key is world-readable
      * @throws CliException if the node cannot read the key
      */
-    static Optional<String> check(Path key, Path ofNode) throws IOException {
-        UserPrincipal node = Files.getOwner(ofNode);
-        requireReachable(key, node);
+    static Optional<String> check(Path key, Path nodeOwnedFile) throws IOException {
+        UserPrincipal nodeUser = Files.getOwner(nodeOwnedFile);
+        requireReachable(key, nodeUser);
         Set<PosixFilePermission> mode = Files.getPosixFilePermissions(key);
-        String mend = "chown %s %s && chmod 600 %s".formatted(node.getName(), key, key);
+        String fix = "chown %s %s && chmod 600 %s".formatted(nodeUser.getName(), key, key);
         if (mode.contains(PosixFilePermission.OTHERS_READ)) {
-            return Optional.of("Every user of this machine may read the key. To fix that: " + mend);
+            return Optional.of("Every user of this machine may read the key. To fix that: " + fix);
         }
-        if (node.getName().equals("root")
-                || node.equals(Files.getOwner(key))
+        if (nodeUser.getName().equals("root")
+                || nodeUser.equals(Files.getOwner(key))
                 || mode.contains(PosixFilePermission.GROUP_READ)) {
             return Optional.empty();
         }
         throw new CliException(
                 ExitCode.REFUSED,
                 "The node's user %s may not read %s. Nothing was changed."
-                        .formatted(node.getName(), key),
-                "Give it to that user, and run this again: " + mend);
+                        .formatted(nodeUser.getName(), key),
+                "Give it to that user, and run this again: " + fix);
     }
 
-    private static void requireReachable(Path key, UserPrincipal node) throws IOException {
+    private static void requireReachable(Path key, UserPrincipal nodeUser) throws IOException {
         for (Path folder = key.toRealPath().getParent();
                 folder != null;
                 folder = folder.getParent()) {
             Set<PosixFilePermission> mode = Files.getPosixFilePermissions(folder);
-            if (!node.getName().equals("root")
-                    && !node.equals(Files.getOwner(folder))
+            if (!nodeUser.getName().equals("root")
+                    && !nodeUser.equals(Files.getOwner(folder))
                     && !mode.contains(PosixFilePermission.GROUP_EXECUTE)
                     && !mode.contains(PosixFilePermission.OTHERS_EXECUTE)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "The node's user %s may not enter %s. Nothing was changed."
-                                .formatted(node.getName(), folder),
+                                .formatted(nodeUser.getName(), folder),
                         "Move the key to a place such as /etc/holdfast/s3-key, and run this again.");
             }
         }

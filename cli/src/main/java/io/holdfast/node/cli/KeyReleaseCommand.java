@@ -17,15 +17,15 @@ import picocli.CommandLine.Mixin;
         name = "release",
         description = {
             "Let agents use new keys that have not reached DR, so that their backups go on.",
-            UnprotectedKeyOption.RISK
+            UnprotectedKeyOption.RISK_WARNING
         },
         footer = {"", "Example: holdfast key release --yes"})
 final class KeyReleaseCommand extends ApiCommand {
-    private static final int BATCH = 200;
+    private static final int BATCH_SIZE = 200;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
-    private static List<ResourceView> pending(ClusterClient cluster) {
+    private static List<ResourceView> pendingClients(ClusterClient cluster) {
         return cluster.write(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                 .filter(client -> DedupDomainMoveFields.isPending(client.toResource()))
                 .toList();
@@ -37,7 +37,7 @@ final class KeyReleaseCommand extends ApiCommand {
      * @return whether there are any
      */
     static boolean warnOfPending(ClusterClient cluster) {
-        int clients = pending(cluster).size();
+        int clients = pendingClients(cluster).size();
         if (clients > 0) {
             cluster.note(
                     "Backups of "
@@ -50,7 +50,7 @@ final class KeyReleaseCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         List<ResourceView> released =
-                pending(cluster).stream()
+                pendingClients(cluster).stream()
                         .map(client ->
                                 ResourceView.of(
                                         DedupDomainMoveFields.withPending(
@@ -67,12 +67,12 @@ final class KeyReleaseCommand extends ApiCommand {
                         + Counts.of(names.size(), "client")
                         + " get keys that DR may lack.";
         confirmation.require(
-                cluster.context().name(), what + " " + UnprotectedKeyOption.RISK, output);
+                cluster.context().name(), what + " " + UnprotectedKeyOption.RISK_WARNING, output);
         List<Saved<?>> saved = new ArrayList<>();
-        for (List<ResourceView> batch : Lists.partition(released, BATCH)) {
+        for (List<ResourceView> batch : Lists.partition(released, BATCH_SIZE)) {
             saved.add(cluster.write(api -> api.change(new Requests.Changes(batch, List.of()))));
         }
-        output.saved(saved.getLast().with(names), what);
+        output.printSaved(saved.getLast().with(names), what);
         return ExitCode.DONE;
     }
 }

@@ -43,8 +43,8 @@ import picocli.CommandLine.Option;
             "Example: holdfast key rotate --root /mnt/usb/root --passphrase-file old.txt --new-passphrase-file new.txt"
         })
 final class KeyRotateCommand extends ApiCommand {
-    private static final Duration WAL_WAIT = Duration.ofMinutes(1);
-    private static final Duration WAL_POLL = Duration.ofMillis(500);
+    private static final Duration WAL_END_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration WAL_POLL_INTERVAL = Duration.ofMillis(500);
     private static final int MAX_JOBS = 10_000;
 
     @Option(
@@ -53,14 +53,15 @@ final class KeyRotateCommand extends ApiCommand {
             description = "First line: a current passphrase. Default: ask.")
     private @Nullable Path passphraseFile;
 
-    @Mixin private PassphraseCommand.NewPassphrase next = new PassphraseCommand.NewPassphrase();
+    @Mixin
+    private PassphraseCommand.NewPassphrase newPassphrase = new PassphraseCommand.NewPassphrase();
 
     @Option(
             names = "--root",
             paramLabel = "DIR",
             description =
                     "The folder root that init made, with the root CA. Default: the one beside ca.")
-    private @Nullable Path root;
+    private @Nullable Path rootCaFolder;
 
     @Option(
             names = "--root-passphrase-file",
@@ -93,13 +94,13 @@ final class KeyRotateCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws IOException, CertificateException {
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
-        Optional<char[]> given = Optional.empty();
+        Optional<char[]> fromFile = Optional.empty();
         try {
             KeyringEditor editor = new KeyringEditor(cluster, passphrase);
-            given = next.readFile();
-            return rotate(cluster, output, editor, passphrase, given);
+            fromFile = newPassphrase.readFile();
+            return rotate(cluster, output, editor, passphrase, fromFile);
         } finally {
-            given.ifPresent(fresh -> Arrays.fill(fresh, '\0'));
+            fromFile.ifPresent(fresh -> Arrays.fill(fresh, '\0'));
             Arrays.fill(passphrase, '\0');
         }
     }
@@ -110,41 +111,41 @@ final class KeyRotateCommand extends ApiCommand {
             CommandOutput output,
             KeyringEditor editor,
             char[] passphrase,
-            Optional<char[]> given)
+            Optional<char[]> fromFile)
             throws IOException, CertificateException {
         IssuerRotation issuers = new IssuerRotation(cluster);
         DomainRotation domains = new DomainRotation(cluster, editor);
         boolean unfinished =
-                domains.isUnfinished() || (!keepCa && issuers.isUnfinished(editor.members()));
+                domains.isUnfinished() || (!keepCa && issuers.isUnfinished(editor.memberCa()));
         // A passphrase that is not set yet begins a new rotation, which also finishes the old one.
         boolean continues =
-                unfinished && given.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
+                unfinished && fromFile.map(fresh -> editor.nameOf(fresh).isPresent()).orElse(true);
         Optional<Saved<?>> saved = Optional.empty();
         if (continues) {
             output.note(
                     "An earlier rotation is unfinished. It is continued; the passphrase stays.");
         } else {
-            saved = Optional.of(begin(cluster, output, editor, passphrase, given));
+            saved = Optional.of(startRotation(cluster, output, editor, passphrase, fromFile));
         }
-        boolean newCa = !keepCa && issuers.isUnfinished(editor.members());
+        boolean newCa = !keepCa && issuers.isUnfinished(editor.memberCa());
         // Must come first: agents will refuse a move that is signed under the former CA.
-        issuers.recertifySelf(editor.members());
+        issuers.recertifySelf(editor.memberCa());
         Set<UUID> oldWalJobs = domains.isUnfinished() ? openWalJobs(cluster) : Set.of();
         DomainRotation.Moved moved = domains.moveClients(unprotected);
         boolean inUse = !KeyReleaseCommand.warnOfPending(cluster) && awaitEnd(cluster, oldWalJobs);
         List<String> behind = editor.awaitNodes();
         List<String> revoked = List.of();
         if (newCa) {
-            IssuerRotation.requireNone(behind);
-            revoked = issuers.finish(editor.members(), confirmation.reason());
+            IssuerRotation.requireNoMissingNodes(behind);
+            revoked = issuers.finish(editor.memberCa(), confirmation.reason());
         }
         Rotated result = new Rotated(continues, moved.clients(), newCa, revoked, behind);
         Optional<Saved<?>> first = saved;
         moved.saved()
                 .or(() -> first)
                 .ifPresentOrElse(
-                        last -> output.saved(last.with(result), text(result)),
-                        () -> output.result(result, text(result)));
+                        last -> output.printSaved(last.with(result), formatResult(result)),
+                        () -> output.result(result, formatResult(result)));
         return behind.isEmpty() && inUse ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
@@ -163,36 +164,37 @@ final class KeyRotateCommand extends ApiCommand {
      * @return false on timeout
      */
     private static boolean awaitEnd(ClusterClient cluster, Set<UUID> walJobs) {
-        long deadline = System.nanoTime() + WAL_WAIT.toNanos();
+        long deadline = System.nanoTime() + WAL_END_TIMEOUT.toNanos();
         while (!walJobs.isEmpty() && !Collections.disjoint(walJobs, openWalJobs(cluster))) {
             if (System.nanoTime() - deadline > 0) {
                 cluster.note("A WAL job with the old keys has not ended yet. See: holdfast jobs");
                 return false;
             }
-            LockSupport.parkNanos(WAL_POLL.toNanos());
+            LockSupport.parkNanos(WAL_POLL_INTERVAL.toNanos());
         }
         return true;
     }
 
     /** Checks the preconditions, asks for confirmation, and writes the new keyring and keys. */
-    private Saved<?> begin(
+    private Saved<?> startRotation(
             ClusterClient cluster,
             CommandOutput output,
             KeyringEditor editor,
             char[] passphrase,
-            Optional<char[]> given)
+            Optional<char[]> fromFile)
             throws IOException {
         Path home = cluster.context().clusterDir();
-        Path rootFolder = root == null ? ClusterFolderLayout.rootAuthority(home) : root;
+        Path rootFolder =
+                rootCaFolder == null ? ClusterFolderLayout.rootAuthority(home) : rootCaFolder;
         Optional<CertificateAuthority> rootCa = Optional.empty();
         if (!keepCa) {
             rootCa = Optional.of(openRoot(cluster, rootFolder, passphrase));
-            new IssuerRotation(cluster).requirePossible();
+            new IssuerRotation(cluster).checkPreconditions();
         }
         unprotected.requireDrOrAccepted(cluster);
-        char[] fresh = given.isPresent() ? given.get() : next.read();
+        char[] fresh = fromFile.isPresent() ? fromFile.get() : newPassphrase.read();
         try {
-            editor.requireNew(fresh);
+            editor.requireUnused(fresh);
             confirmation.require(
                     cluster.context().name(),
                     "All other passphrases will be withdrawn, and each client's next backup is sent in full."
@@ -202,8 +204,8 @@ final class KeyRotateCommand extends ApiCommand {
                                     : " All other operators, all tokens and all portals will be revoked, and running jobs may fail."),
                     output);
             CertificateAuthority members =
-                    rootCa.map(ca -> IssuerRotation.successor(ca, editor.members()))
-                            .orElse(editor.members());
+                    rootCa.map(ca -> IssuerRotation.successor(ca, editor.memberCa()))
+                            .orElse(editor.memberCa());
             Saved<?> saved = editor.rotate(fresh, members);
             if (rootCa.isPresent()) {
                 OperatorKeyringFiles.resealRoot(
@@ -253,7 +255,7 @@ final class KeyRotateCommand extends ApiCommand {
         }
     }
 
-    private static String text(Rotated result) {
+    private static String formatResult(Rotated result) {
         return "The keys are rotated. The next backup of "
                 + Counts.of(result.clients(), "client")
                 + " is sent in full, with new keys.\n"
@@ -268,7 +270,7 @@ final class KeyRotateCommand extends ApiCommand {
                         : "Revoked, to be added again: "
                                 + String.join(", ", result.revoked())
                                 + "\n")
-                + PassphraseCommand.warning(result.behind())
+                + PassphraseCommand.outdatedNodesWarning(result.behind())
                 + "Replace your copies of mbr.json with a node's.\n";
     }
 }

@@ -41,15 +41,15 @@ import java.util.stream.Collectors;
  * new ones. Not thread-safe.
  */
 final class KeyringEditor {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final int BATCH = 100;
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration NODE_SYNC_TIMEOUT = Duration.ofSeconds(30);
+    private static final int BATCH_SIZE = 100;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final ClusterClient cluster;
     private final char[] passphrase;
     private final SecureRandom random = new SecureRandom();
     private DomainKeyOpener opener;
-    private CertificateAuthority members;
+    private CertificateAuthority memberCa;
     private final Keyring.Author author;
     private List<ResourceView> keys;
     private Keyring.Unlocked keyring;
@@ -72,8 +72,8 @@ final class KeyringEditor {
         author =
                 new Keyring.Author(
                         cluster.context().operator(), InstantSource.system().instant(), epoch);
-        OperatorKeyringFiles.adopt(cluster.context(), key(holder()), epoch);
-        opener = DomainKeyOpener.of(KeyCommand.keys(keys), passphrase);
+        OperatorKeyringFiles.installKeyring(cluster.context(), toDomainKey(keyringHolder()), epoch);
+        opener = DomainKeyOpener.of(KeyCommand.toDomainKeys(keys), passphrase);
         Optional<Keyring.Unlocked> found;
         try {
             found = opener.unlocked();
@@ -83,22 +83,22 @@ final class KeyringEditor {
                     "The passphrase is none of the cluster's; nothing was changed.",
                     "If a change was interrupted, it may have been made: try the new passphrase.");
         }
-        members = MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase);
+        memberCa = MemberCaOptions.open(ClusterFolderLayout.members(home), passphrase);
         keyring =
                 found.orElseGet(() ->
                         Keyring.create(
                                 cluster.context().cluster(),
                                 passphrase,
-                                EncryptedKeyFile.sealer(members.credentials().key(), random),
+                                EncryptedKeyFile.sealer(memberCa.credentials().key(), random),
                                 author,
                                 random));
     }
 
-    private static DomainKeyResource key(ResourceView view) {
+    private static DomainKeyResource toDomainKey(ResourceView view) {
         return DomainKeyResource.of(view.toResource());
     }
 
-    private ResourceView holder() {
+    private ResourceView keyringHolder() {
         return keys.stream()
                 .filter(view -> view.name().equals(ClusterFolderCreator.DOMAIN_KEY))
                 .findFirst()
@@ -116,8 +116,8 @@ final class KeyringEditor {
         return keyring;
     }
 
-    CertificateAuthority members() {
-        return members;
+    CertificateAuthority memberCa() {
+        return memberCa;
     }
 
     /** The cluster's domain keys, after this editor's writes. */
@@ -125,20 +125,20 @@ final class KeyringEditor {
         return keys;
     }
 
-    UnlockedDomainKeys open(DomainKeyResource key) throws IOException {
-        return KeyCommand.open(key, opener);
+    UnlockedDomainKeys unlock(DomainKeyResource key) throws IOException {
+        return KeyCommand.unlock(key, opener);
     }
 
     /** Writes a keyring with a new master secret, a single passphrase, and the given member CA. */
-    Saved<?> rotate(char[] next, CertificateAuthority successor) throws IOException {
-        convert();
+    Saved<?> rotate(char[] newPassphrase, CertificateAuthority successor) throws IOException {
+        migrateToMasterSecret();
         Optional<KeyPair> clusterKey =
-                OperatorKeyringFiles.clusterKey(cluster.context().clusterDir(), members);
-        members = successor;
+                OperatorKeyringFiles.clusterKey(cluster.context().clusterDir(), memberCa);
+        memberCa = successor;
         keyring =
                 keyring.rotated(
-                        next,
-                        EncryptedKeyFile.sealer(members.credentials().key(), random),
+                        newPassphrase,
+                        EncryptedKeyFile.sealer(memberCa.credentials().key(), random),
                         author,
                         random);
         opener = DomainKeyOpener.of(keyring);
@@ -155,7 +155,7 @@ final class KeyringEditor {
         for (ResourceView view : keys) {
             if (keyring.keyring().secrets().size() > 1
                     && !RetiredDomainKeys.isRetired(view.toResource())
-                    && !KeyringSlots.isUnderCurrentSecret(key(view), keyring)) {
+                    && !KeyringSlots.isUnderCurrentSecret(toDomainKey(view), keyring)) {
                 found.add(view);
             }
         }
@@ -174,22 +174,23 @@ final class KeyringEditor {
     Optional<Saved<?>> replaceKeys() throws IOException {
         Optional<Saved<?>> saved = Optional.empty();
         Set<String> names = keys.stream().map(ResourceView::name).collect(Collectors.toSet());
-        for (List<ResourceView> batch : Lists.partition(keysToReplace(), BATCH)) {
+        for (List<ResourceView> batch : Lists.partition(keysToReplace(), BATCH_SIZE)) {
             List<ResourceView> writes = new ArrayList<>();
             for (ResourceView view : batch) {
-                String retired = RetiredDomainKeys.name(key(view));
+                String retired = RetiredDomainKeys.name(toDomainKey(view));
                 if (!names.contains(retired)) {
                     Resource copy =
-                            KeyringSlots.signed(KeyringSlots.copy(key(view), retired), members)
+                            KeyringSlots.signed(
+                                            KeyringSlots.copy(toDomainKey(view), retired), memberCa)
                                     .toResource(JobCommandSupport.newId());
                     writes.add(ResourceView.of(RetiredDomainKeys.retired(copy, view.id()), 0));
                 }
                 DomainKeyResource fresh =
                         UnlockedDomainKeys.create(view.name(), UUID.randomUUID(), keyring, random);
                 writes.add(
-                        signed(
+                        signedUpdate(
                                 view,
-                                view.id().equals(holder().id())
+                                view.id().equals(keyringHolder().id())
                                         ? KeyringSlots.with(fresh, keyring.keyring())
                                         : fresh));
             }
@@ -199,19 +200,19 @@ final class KeyringEditor {
     }
 
     /** Returns the keyring's next revision, with a passphrase added or replaced. */
-    Keyring.Unlocked with(String name, char[] next) {
-        requireNew(next);
-        return keyring.with(name, next, author, random);
+    Keyring.Unlocked withPassphrase(String name, char[] newPassphrase) {
+        requireUnused(newPassphrase);
+        return keyring.with(name, newPassphrase, author, random);
     }
 
     /** Returns the keyring's next revision, with a passphrase removed. */
-    Keyring.Unlocked without(String name) {
+    Keyring.Unlocked withoutPassphrase(String name) {
         return keyring.without(name, author);
     }
 
     /** Rejects a passphrase that is in use: if it had two names, removing one would not withdraw it. */
-    void requireNew(char[] next) {
-        Optional<String> name = nameOf(next);
+    void requireUnused(char[] newPassphrase) {
+        Optional<String> name = nameOf(newPassphrase);
         if (name.isPresent()) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -233,43 +234,47 @@ final class KeyringEditor {
 
     /** Saves a revision as the cluster's keyring. */
     Saved<?> save(Keyring.Unlocked next) throws IOException {
-        convert();
+        migrateToMasterSecret();
         keyring = next;
         return writeKeyring();
     }
 
     private Saved<?> writeKeyring() throws IOException {
         return write(
-                List.of(signed(holder(), KeyringSlots.with(key(holder()), keyring.keyring()))));
+                List.of(
+                        signedUpdate(
+                                keyringHolder(),
+                                KeyringSlots.with(
+                                        toDomainKey(keyringHolder()), keyring.keyring()))));
     }
 
     /**
      * Re-encrypts under the master secret the keys that are still encrypted with the passphrase itself, the keyring's holder
      * first. Safe to interrupt, since the same passphrase opens each key before and after.
      */
-    private void convert() throws IOException {
+    private void migrateToMasterSecret() throws IOException {
         List<ResourceView> converted = new ArrayList<>();
         for (ResourceView view : keys) {
-            DomainKeyResource key = key(view);
+            DomainKeyResource key = toDomainKey(view);
             if (!KeyringSlots.isUnderMasterSecret(key)) {
-                DomainKeyResource resealed = open(key).resealed(key, keyring, random);
-                if (view.equals(holder())) {
+                DomainKeyResource resealed = unlock(key).resealed(key, keyring, random);
+                if (view.equals(keyringHolder())) {
                     converted.addFirst(
-                            signed(view, KeyringSlots.with(resealed, keyring.keyring())));
+                            signedUpdate(view, KeyringSlots.with(resealed, keyring.keyring())));
                 } else {
-                    converted.add(signed(view, resealed));
+                    converted.add(signedUpdate(view, resealed));
                 }
             }
         }
         if (!converted.isEmpty()) {
             var _ = write(converted);
         }
-        OperatorKeyringFiles.convertRoot(cluster.context().clusterDir(), passphrase, keyring);
+        OperatorKeyringFiles.migrateRootKey(cluster.context().clusterDir(), passphrase, keyring);
     }
 
-    private ResourceView signed(ResourceView old, DomainKeyResource next) {
+    private ResourceView signedUpdate(ResourceView old, DomainKeyResource next) {
         return ResourceView.of(
-                KeyringSlots.signed(next, members).toResource(old.id()), old.version());
+                KeyringSlots.signed(next, memberCa).toResource(old.id()), old.version());
     }
 
     private Saved<List<ResourceView>> write(List<ResourceView> views) throws IOException {
@@ -281,7 +286,8 @@ final class KeyringEditor {
             next.add(written);
         }
         keys = next;
-        OperatorKeyringFiles.adopt(cluster.context(), key(holder()), Epoch.parse(saved.epoch()));
+        OperatorKeyringFiles.installKeyring(
+                cluster.context(), toDomainKey(keyringHolder()), Epoch.parse(saved.epoch()));
         return saved;
     }
 
@@ -292,14 +298,15 @@ final class KeyringEditor {
      */
     List<String> awaitNodes() {
         List<OperatorContext.Node> nodes = nodesWithKeys(cluster);
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + NODE_SYNC_TIMEOUT.toNanos();
         while (true) {
-            List<ClusterClient.NodeHealth> behind = behind(cluster, nodes, keyring.keyring());
+            List<ClusterClient.NodeHealth> behind =
+                    outdatedNodes(cluster, nodes, keyring.keyring());
             if (behind.stream().noneMatch(ClusterClient.NodeHealth::answered)
                     || System.nanoTime() - end > 0) {
-                return names(behind);
+                return nodeIds(behind);
             }
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
@@ -314,7 +321,7 @@ final class KeyringEditor {
     }
 
     /** The nodes that are not known to have this keyring in all their files. */
-    static List<ClusterClient.NodeHealth> behind(
+    static List<ClusterClient.NodeHealth> outdatedNodes(
             ClusterClient cluster, List<OperatorContext.Node> nodes, Keyring keyring) {
         return cluster.healthOfAll(nodes).stream()
                 .filter(node -> {
@@ -324,7 +331,7 @@ final class KeyringEditor {
                 .toList();
     }
 
-    static List<String> names(List<ClusterClient.NodeHealth> nodes) {
+    static List<String> nodeIds(List<ClusterClient.NodeHealth> nodes) {
         return nodes.stream().map(node -> node.node().id()).sorted().toList();
     }
 }

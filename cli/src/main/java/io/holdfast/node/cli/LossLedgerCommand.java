@@ -12,7 +12,7 @@ final class LossLedgerCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         LossLedgerView view = cluster.read(api -> api.lossLedger());
-        output.result(view, FailoverPrinter.show(view));
+        output.result(view, FailoverPrinter.format(view));
         return ExitCode.DONE;
     }
 }

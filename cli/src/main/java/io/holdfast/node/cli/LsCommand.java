@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         })
 final class LsCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelection.HELP)
-    private String what = "";
+    private String backupSpec = "";
 
     @Option(
             names = "--at",
@@ -40,7 +40,7 @@ final class LsCommand extends ApiCommand {
             paramLabel = "PATH",
             defaultValue = "",
             description = "Below the backup's root. Default: the root.")
-    private String below = "";
+    private String relativePath = "";
 
     @Option(names = "-r", description = "List recursively.")
     private boolean recursive;
@@ -49,51 +49,55 @@ final class LsCommand extends ApiCommand {
             names = "--via",
             paramLabel = "CLIENT",
             description = "Whose agent opens it. Default: the backup's own client.")
-    private @Nullable String via;
+    private @Nullable String viaClient;
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
     private boolean withoutAgent;
 
-    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
 
     @Override
-    boolean readsBackupsItself() {
-        return withoutAgent || reading.excludeAgent();
+    boolean readsBackupsLocally() {
+        return withoutAgent || readOptions.requiresLocalRead();
     }
 
     @Override
-    int runItself(CommandOutput output) throws Exception {
-        try (BackupReader backups = reading.open(options, output)) {
-            BackupSelection choice = backups.find(what, at, output::note);
-            show(backups.list(choice.piece(), path(choice), recursive), path(choice), output);
+    int runLocally(CommandOutput output) throws Exception {
+        try (BackupReader backups = readOptions.open(options, output)) {
+            BackupSelection choice = backups.find(backupSpec, at, output::note);
+            printEntries(
+                    backups.listEntries(choice.piece(), path(choice), recursive),
+                    path(choice),
+                    output);
             return ExitCode.DONE;
         }
     }
 
     private String path(BackupSelection choice) {
-        return choice.path().isEmpty() || below.isEmpty()
-                ? choice.path() + below
-                : choice.path() + "/" + below;
+        return choice.path().isEmpty() || relativePath.isEmpty()
+                ? choice.path() + relativePath
+                : choice.path() + "/" + relativePath;
     }
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
-        BackupSelection choice = BackupSelection.find(cluster, what, at);
+        BackupSelection choice = BackupSelection.find(cluster, backupSpec, at);
         choice.warnings().forEach(output::note);
         UUID piece = choice.piece().piece();
         String path = path(choice);
         String grant =
-                via == null
+                viaClient == null
                         ? null
-                        : ReadGrantIssuer.make(cluster, piece, via, reading.passphraseFile, output);
+                        : ReadGrantIssuer.issue(
+                                cluster, piece, viaClient, readOptions.passphraseFile, output);
         List<EntryView> entries =
-                cluster.read(
-                        api -> api.ls(new Requests.Listing(piece, path, recursive, via, grant)));
-        show(entries, path, output);
+                cluster.read(api ->
+                        api.ls(new Requests.Listing(piece, path, recursive, viaClient, grant)));
+        printEntries(entries, path, output);
         return ExitCode.DONE;
     }
 
-    private static void show(List<EntryView> entries, String path, CommandOutput output) {
+    private static void printEntries(List<EntryView> entries, String path, CommandOutput output) {
         StringBuilder text = new StringBuilder();
         if (entries.isEmpty()) {
             text.append(path.isEmpty() ? "The backup is empty." : "Nothing below " + path + ".");

@@ -32,7 +32,7 @@ final class ManCommand implements Callable<Integer> {
             arity = "0..*",
             paramLabel = "COMMAND",
             description = "The command. Default: holdfast itself.")
-    private List<String> words = List.of();
+    private List<String> commandPath = List.of();
 
     @Option(names = "--dir", paramLabel = "DIR", description = "Write all pages into this folder.")
     private @Nullable Path dir;
@@ -61,22 +61,22 @@ final class ManCommand implements Callable<Integer> {
             Map<String, CommandLine> pages = markdown ? root.getSubcommands() : all;
             for (Map.Entry<String, CommandLine> command : pages.entrySet()) {
                 Path file = into.resolve(command.getKey() + (markdown ? ".md" : ".1"));
-                Files.writeString(file, page(command.getKey(), command.getValue()));
+                Files.writeString(file, renderPage(command.getKey(), command.getValue()));
                 written.add(file.toString());
             }
             output.result(written, written.size() + " man pages are in " + into + ".\n");
             return ExitCode.DONE;
         }
-        String name = String.join("-", words.isEmpty() ? List.of("holdfast") : words);
+        String name = String.join("-", commandPath.isEmpty() ? List.of("holdfast") : commandPath);
         String asked = name.startsWith("holdfast") ? name : "holdfast-" + name;
         CommandLine command = all.get(asked);
         if (command == null) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "There is no command " + String.join(" ", words) + ".",
+                    "There is no command " + String.join(" ", commandPath) + ".",
                     "See: holdfast --help.");
         }
-        String page = page(asked, command);
+        String page = renderPage(asked, command);
         output.result(Map.of("command", asked, "page", page), page);
         return ExitCode.DONE;
     }
@@ -86,47 +86,49 @@ final class ManCommand implements Callable<Integer> {
         command.getSubcommands().forEach((sub, line) -> collect(name + "-" + sub, line, into));
     }
 
-    private String page(String name, CommandLine command) {
-        return markdown ? markdown("#", command) : roff(name, command);
+    private String renderPage(String name, CommandLine command) {
+        return markdown ? renderMarkdown("#", command) : renderRoff(name, command);
     }
 
-    private static String markdown(String heading, CommandLine command) {
+    private static String renderMarkdown(String heading, CommandLine command) {
         command.getCommandSpec().usageMessage().width(100);
         StringBuilder page = new StringBuilder(heading);
         page.append(' ').append(command.getCommandSpec().qualifiedName()).append("\n\n```text\n");
         page.append(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).append("```\n\n");
-        command.getSubcommands().values().forEach(sub -> page.append(markdown(heading + "#", sub)));
+        command.getSubcommands()
+                .values()
+                .forEach(sub -> page.append(renderMarkdown(heading + "#", sub)));
         return page.toString();
     }
 
-    private static String roff(String name, CommandLine command) {
+    private static String renderRoff(String name, CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         String words = name.replace('-', ' ');
         String[] description = spec.usageMessage().description();
         StringBuilder page = new StringBuilder();
         page.append(".TH \"").append(escaped(name.toUpperCase(java.util.Locale.ROOT)));
         page.append("\" 1 \"\" \"Holdfast\"\n.SH NAME\n");
-        line(
+        appendLine(
                 page,
                 name
                         + " - "
                         + (description.length == 0 ? words : description[0].split("[.:]", 2)[0]));
         page.append(".SH SYNOPSIS\n.nf\n");
-        line(page, command.getHelp().abbreviatedSynopsis().strip());
+        appendLine(page, command.getHelp().abbreviatedSynopsis().strip());
         page.append(".fi\n.SH DESCRIPTION\n");
         for (String text : description) {
-            line(page, text);
+            appendLine(page, text);
             page.append(".PP\n");
         }
         if (!spec.positionalParameters().isEmpty() || !spec.options().isEmpty()) {
             page.append(".SH OPTIONS\n");
         }
         for (PositionalParamSpec parameter : spec.positionalParameters()) {
-            item(page, parameter.paramLabel(), parameter.description());
+            appendItem(page, parameter.paramLabel(), parameter.description());
         }
         for (OptionSpec option : spec.options()) {
             boolean takes = option.arity().max() > 0;
-            item(
+            appendItem(
                     page,
                     String.join(", ", option.names()) + (takes ? " " + option.paramLabel() : ""),
                     option.description());
@@ -136,22 +138,22 @@ final class ManCommand implements Callable<Integer> {
         }
         command.getSubcommands()
                 .forEach((sub, line) ->
-                        item(page, sub, line.getCommandSpec().usageMessage().description()));
+                        appendItem(page, sub, line.getCommandSpec().usageMessage().description()));
         page.append(".SH NOTES\n.nf\n");
         for (String text : spec.usageMessage().footer()) {
-            line(page, text);
+            appendLine(page, text);
         }
         return page.append(".fi\n").toString();
     }
 
-    private static void item(StringBuilder page, String term, String... description) {
+    private static void appendItem(StringBuilder page, String term, String... description) {
         page.append(".TP\n.B ");
         page.append(escaped(term)).append('\n');
-        line(page, String.join(" ", description));
+        appendLine(page, String.join(" ", description));
     }
 
     /** Escapes a leading dot or quote, which roff would read as a request. */
-    private static void line(StringBuilder page, String text) {
+    private static void appendLine(StringBuilder page, String text) {
         String escaped = escaped(text);
         page.append(escaped.startsWith(".") || escaped.startsWith("'") ? "\\&" : "")
                 .append(escaped.isEmpty() ? "\\&" : escaped)

@@ -29,15 +29,15 @@ final class MarkCommand extends ApiCommand {
             arity = "0..1",
             paramLabel = "MARK",
             description = "good or bad. Without it, shows the backup's mark and changes.")
-    private @Nullable String word;
+    private @Nullable String newMark;
 
     @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, for the audit log.")
     private @Nullable String reason;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        UUID id = Objects.requireNonNull(backup).piece(cluster);
-        String mark = word;
+        UUID id = Objects.requireNonNull(backup).resolveBackup(cluster);
+        String mark = newMark;
         if (mark == null) {
             PieceView piece = cluster.read(api -> api.piece(id));
             output.result(piece, describe(piece));
@@ -45,7 +45,7 @@ final class MarkCommand extends ApiCommand {
         }
         Saved<LifetimeApi.Marking> saved =
                 cluster.write(api -> api.mark(new LifetimeApi.Marking(id, mark, reason)));
-        output.saved(
+        output.printSaved(
                 saved,
                 "Backup %s is marked %s, and so are later ones up to the next mark."
                         .formatted(id, saved.result().mark()));

@@ -29,24 +29,24 @@ final class MemberCaOptions {
     private @Nullable Path passphraseFile;
 
     /** Returns {@code --cluster-dir} if given, or else the context's folder. */
-    Path clusterDir(Path ofContext) {
-        return clusterDir == null ? ofContext : clusterDir;
+    Path clusterDir(Path contextDir) {
+        return clusterDir == null ? contextDir : clusterDir;
     }
 
     /** Returns the member CA's files, still encrypted, for passing to a new member. */
-    EscrowedFiles sealed(Path ofContext) throws IOException {
-        return EscrowedFiles.issuer(clusterDir(ofContext));
+    EscrowedFiles encryptedFiles(Path contextDir) throws IOException {
+        return EscrowedFiles.issuer(clusterDir(contextDir));
     }
 
     /** Updates the operator's folder to the cluster's current passphrases, then unlocks the member CA. */
     CertificateAuthority open(ClusterClient cluster) throws IOException {
-        var _ = cluster.look(cluster.context().nodes());
+        var _ = cluster.rankByHealth(cluster.context().nodes());
         return open(cluster.context().clusterDir());
     }
 
     /** Reads the passphrase and unlocks the member CA, without contacting the cluster. */
-    CertificateAuthority open(Path ofContext) throws IOException {
-        Path folder = ClusterFolderLayout.members(clusterDir(ofContext));
+    CertificateAuthority open(Path contextDir) throws IOException {
+        Path folder = ClusterFolderLayout.members(clusterDir(contextDir));
         UnreadableFileExplainer.requireReadable(folder);
         if (!Files.isDirectory(folder)) {
             throw new CliException(

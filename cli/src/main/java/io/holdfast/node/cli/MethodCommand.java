@@ -48,13 +48,13 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast method list"})
 final class MethodCommand {
     /** The nodes' reports on their packages and agents. */
-    private record Reports(List<MethodApi.Repository> answers, List<String> silent) {
+    private record Reports(List<MethodApi.Repository> responses, List<String> unreachableNodes) {
         static Reports of(MethodStatementClient repository, @Nullable String method) {
             Reports reports = new Reports(new ArrayList<>(), new ArrayList<>());
-            for (ClusterClient.NodeHealth node : repository.nodes()) {
+            for (ClusterClient.NodeHealth node : repository.packageNodes()) {
                 try {
                     if (node.answered()) {
-                        reports.answers.add(node.api().methods(method));
+                        reports.responses.add(node.api().methods(method));
                         continue;
                     }
                 } catch (ApiException e) {
@@ -62,23 +62,23 @@ final class MethodCommand {
                         throw e;
                     }
                 }
-                reports.silent.add(node.node().id());
+                reports.unreachableNodes.add(node.node().id());
             }
             return reports;
         }
 
-        List<String> nodes(MethodRollout.Item item, boolean have) {
-            return answers.stream()
-                    .filter(node -> node.packages().contains(item.sha256()) == have)
+        List<String> nodes(MethodRollout.Item item, boolean hasPackage) {
+            return responses.stream()
+                    .filter(node -> node.packages().contains(item.sha256()) == hasPackage)
                     .map(MethodApi.Repository::node)
                     .sorted()
                     .toList();
         }
 
         /** Returns the newest check of each agent. */
-        List<Check> checks(String method) {
+        List<Check> latestChecks(String method) {
             Map<String, Check> newest = new TreeMap<>();
-            answers.stream()
+            responses.stream()
                     .flatMap(node -> node.checks().stream())
                     .filter(check -> check.method().equals(method))
                     .sorted(Comparator.comparingLong(check -> check.at().micros()))
@@ -86,11 +86,11 @@ final class MethodCommand {
             return List.copyOf(newest.values());
         }
 
-        String note() {
-            return silent.isEmpty()
+        String unreachableWarning() {
+            return unreachableNodes.isEmpty()
                     ? ""
                     : "! No answer from node "
-                            + String.join(", ", silent)
+                            + String.join(", ", unreachableNodes)
                             + ": nothing is known of its packages and agents.\n";
         }
     }
@@ -127,14 +127,14 @@ final class MethodCommand {
                 problems.add("agents refuse it until it is added again: " + entry.problem());
             }
             for (MethodRollout.Item item : rollout.packages()) {
-                if (repository.keys(item.vendor()).isEmpty()) {
+                if (repository.trustedKeys(item.vendor()).isEmpty()) {
                     problems.add("vendor " + item.vendor() + " is not trusted");
                 }
                 reports.nodes(item, false)
                         .forEach(node -> problems.add("node " + node + " lacks " + item.version()));
             }
             long behind =
-                    reports.checks(rollout.name()).stream()
+                    reports.latestChecks(rollout.name()).stream()
                             .filter(c -> c.problem() != null)
                             .count();
             if (behind > 0) {
@@ -143,7 +143,7 @@ final class MethodCommand {
             return of(rollout, List.copyOf(problems));
         }
 
-        private String remarks() {
+        private String formatProblems() {
             return problems.stream()
                     .map(p -> "! " + method + ": " + p + "\n")
                     .collect(Collectors.joining());
@@ -178,7 +178,7 @@ final class MethodCommand {
             Reports reports = Reports.of(repository, null);
             All all =
                     new All(
-                            reports.answers().stream()
+                            reports.responses().stream()
                                     .map(MethodApi.Repository::location)
                                     .findFirst()
                                     .orElse(null),
@@ -193,7 +193,7 @@ final class MethodCommand {
                                                     e.signer().isPresent() ? null : e.problem()))
                                     .filter(vendor -> !vendor.fingerprints().isEmpty())
                                     .toList(),
-                            reports.silent());
+                            reports.unreachableNodes());
             CliFormat.Table methods = new CliFormat.Table("METHOD", "HANDED OUT", "VERSIONS");
             all.methods()
                     .forEach(m ->
@@ -212,9 +212,9 @@ final class MethodCommand {
                                     : methods.toString())
                             + (vendors.isEmpty() ? "" : "\n" + vendors)
                             + all.methods().stream()
-                                    .map(Shown::remarks)
+                                    .map(Shown::formatProblems)
                                     .collect(Collectors.joining())
-                            + reports.note());
+                            + reports.unreachableWarning());
             return ExitCode.DONE;
         }
     }
@@ -247,7 +247,7 @@ final class MethodCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
-            MethodStatementClient.Entry entry = repository.method(name);
+            MethodStatementClient.Entry entry = repository.requireMethod(name);
             Reports reports = Reports.of(repository, name);
             Shown shown = Shown.of(entry, repository, reports);
             List<Kept> kept =
@@ -277,7 +277,7 @@ final class MethodCommand {
                             String.join(", ", p.nodes()),
                             p.sha256()));
             CliFormat.Table agents = new CliFormat.Table("CLIENT", "SITE", "HAS", "ASKED", "");
-            List<Check> checks = reports.checks(name);
+            List<Check> checks = reports.latestChecks(name);
             checks.forEach(c ->
                     agents.row(
                             c.client(),
@@ -286,7 +286,12 @@ final class MethodCommand {
                             CliFormat.time(c.at()),
                             Objects.requireNonNullElse(c.problem(), "")));
             output.result(
-                    new Whole(shown, entry.signer().orElse(null), kept, checks, reports.silent()),
+                    new Whole(
+                            shown,
+                            entry.signer().orElse(null),
+                            kept,
+                            checks,
+                            reports.unreachableNodes()),
                     "Method "
                             + name
                             + ": "
@@ -296,8 +301,8 @@ final class MethodCommand {
                             + (packages.isEmpty() ? "" : "\n" + packages)
                             + "\n"
                             + (agents.isEmpty() ? "No agent was asked for it yet.\n" : agents)
-                            + shown.remarks()
-                            + reports.note());
+                            + shown.formatProblems()
+                            + reports.unreachableWarning());
             return ExitCode.DONE;
         }
     }
@@ -322,13 +327,14 @@ final class MethodCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView view = ClientCommand.named(cluster, Resource.Type.CLIENT, client);
+            ResourceView view =
+                    ClientCommand.requireResource(cluster, Resource.Type.CLIENT, client);
             boolean standIn = ClientResource.of(view.toResource()).drAddress().isPresent();
             List<Check> checks = new ArrayList<>();
             for (Site site : standIn ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {
                 if (!cluster.context().nodes(site).isEmpty()) {
                     output.note("Asking the agent at site " + site.word() + ".");
-                    checks.addAll(at(cluster, site, view.name()));
+                    checks.addAll(pushAtSite(cluster, site, view.name()));
                 }
             }
             StringBuilder text = new StringBuilder();
@@ -345,8 +351,9 @@ final class MethodCommand {
                     : ExitCode.FAILED;
         }
 
-        private List<Check> at(ClusterClient cluster, Site site, String name) {
-            ClusterClient.NodeHealth node = cluster.look(cluster.context().nodes(site)).getFirst();
+        private List<Check> pushAtSite(ClusterClient cluster, Site site, String name) {
+            ClusterClient.NodeHealth node =
+                    cluster.rankByHealth(cluster.context().nodes(site)).getFirst();
             return node.answered()
                     ? node.api().pushMethods(new MethodApi.Push(name, method))
                     : List.of(

@@ -28,24 +28,26 @@ import picocli.CommandLine.Parameters;
 
 /** The commands that change the available packages and their rollout. Each signs one statement. */
 final class MethodEditCommands {
-    private static final int FIRST_PERCENT = 5;
+    private static final int INITIAL_ROLLOUT_PERCENT = 5;
 
     /** Every client has these methods built in, so even their first package is an upgrade. */
-    private static final Set<String> EVERYWHERE = Set.of(PackageManifest.AGENT, Source.FILES);
+    private static final Set<String> BUILT_IN_METHODS = Set.of(PackageManifest.AGENT, Source.FILES);
 
     private MethodEditCommands() {}
 
-    private static int say(
+    private static int publishAndPrint(
             MethodStatementClient repository,
             MethodRollout rollout,
             CommandOutput output,
-            String more) {
-        Saved<MethodRollout> saved = repository.say(rollout);
-        output.saved(saved.with(MethodCommand.Shown.of(rollout, List.of())), text(rollout) + more);
+            String extraText) {
+        Saved<MethodRollout> saved = repository.publish(rollout);
+        output.printSaved(
+                saved.with(MethodCommand.Shown.of(rollout, List.of())),
+                describe(rollout) + extraText);
         return ExitCode.DONE;
     }
 
-    private static String text(MethodRollout rollout) {
+    private static String describe(MethodRollout rollout) {
         return "Method "
                 + rollout.name()
                 + ": "
@@ -61,7 +63,7 @@ final class MethodEditCommands {
     }
 
     /** Parses a version, and requires that the method has a package of it. */
-    private static Release listed(MethodRollout rollout, String version) {
+    private static Release requireVersion(MethodRollout rollout, String version) {
         return Release.parse(version)
                 .filter(rollout.versions()::contains)
                 .orElseThrow(() ->
@@ -71,7 +73,7 @@ final class MethodEditCommands {
                                 "It has " + rollout.versions() + "."));
     }
 
-    private static boolean isAbove(Release version, Optional<Release> other) {
+    private static boolean isNewerThan(Release version, Optional<Release> other) {
         return other.filter(o -> o.compareTo(version) >= 0).isEmpty();
     }
 
@@ -99,7 +101,7 @@ final class MethodEditCommands {
             Path path = Objects.requireNonNull(file);
             MethodStatementClient repository = new MethodStatementClient(cluster);
             String sha256 = JoinToken.digest(path);
-            PackageManifest manifest = checked(path, repository);
+            PackageManifest manifest = verifyPackage(path, repository);
             MethodRollout.Item item =
                     new MethodRollout.Item(
                             manifest.version(),
@@ -108,10 +110,10 @@ final class MethodEditCommands {
                             sha256,
                             Files.size(path));
             MethodRollout rollout =
-                    planned(repository, repository.rolloutOrNone(manifest.name()), item);
+                    planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
             List<String> lacking = upload(repository, path, item, output);
-            output.saved(
-                    repository.say(rollout).with(MethodCommand.Shown.of(rollout, lacking)),
+            output.printSaved(
+                    repository.publish(rollout).with(MethodCommand.Shown.of(rollout, lacking)),
                     "Added "
                             + manifest.title()
                             + " of "
@@ -119,24 +121,24 @@ final class MethodEditCommands {
                             + ". It may access: "
                             + manifest.reach()
                             + ".\n"
-                            + text(rollout)
+                            + describe(rollout)
                             + lacking.stream()
                                     .map(line -> "! " + line + "\n")
                                     .collect(Collectors.joining()));
             return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 
-        private static PackageManifest checked(Path path, MethodStatementClient repository)
+        private static PackageManifest verifyPackage(Path path, MethodStatementClient repository)
                 throws IOException {
             try (PackageFile file = PackageFile.open(path)) {
                 String vendor = file.manifest().vendor();
-                if (repository.keys(vendor).isEmpty()) {
+                if (repository.trustedKeys(vendor).isEmpty()) {
                     throw new CliException(
                             ExitCode.REFUSED,
                             "Refused " + path + ": its vendor " + vendor + " is not trusted.",
                             "Get that vendor's key, compare its fingerprint, then: holdfast method trust FILE");
                 }
-                if (!file.isSignedBy(repository.keys(vendor))) {
+                if (!file.isSignedBy(repository.trustedKeys(vendor))) {
                     throw new CliException(
                             ExitCode.REFUSED,
                             "Refused "
@@ -156,7 +158,7 @@ final class MethodEditCommands {
             }
         }
 
-        private MethodRollout planned(
+        private MethodRollout planRollout(
                 MethodStatementClient repository, MethodRollout before, MethodRollout.Item item) {
             String name = before.name();
             Release version = item.version();
@@ -184,15 +186,15 @@ final class MethodEditCommands {
                         "Remove an old one: holdfast method remove " + name + " VERSION");
             }
             MethodRollout rollout = before.with(item);
-            if (!isAbove(
+            if (!isNewerThan(
                     version, before.next().map(MethodRollout.Stage::version).or(before::current))) {
                 return rollout; // for another platform, or for a future rollback
             }
-            boolean replaces = before.current().isPresent() || EVERYWHERE.contains(name);
-            return repository.staged(
+            boolean replaces = before.current().isPresent() || BUILT_IN_METHODS.contains(name);
+            return repository.stage(
                     rollout,
                     version,
-                    Objects.requireNonNullElse(percent, replaces ? FIRST_PERCENT : 100));
+                    Objects.requireNonNullElse(percent, replaces ? INITIAL_ROLLOUT_PERCENT : 100));
         }
 
         /**
@@ -206,7 +208,7 @@ final class MethodEditCommands {
                 MethodRollout.Item item,
                 CommandOutput output)
                 throws IOException {
-            List<ClusterClient.NodeHealth> nodes = repository.nodes();
+            List<ClusterClient.NodeHealth> nodes = repository.packageNodes();
             List<String> lacking = new ArrayList<>();
             for (ClusterClient.NodeHealth node : nodes) {
                 String why = "it does not answer";
@@ -298,7 +300,7 @@ final class MethodEditCommands {
             MethodRollout rollout = repository.rollout(name);
             Release wanted =
                     version != null
-                            ? listed(rollout, version)
+                            ? requireVersion(rollout, version)
                             : rollout.next()
                                     .map(MethodRollout.Stage::version)
                                     .or(rollout::current)
@@ -307,7 +309,7 @@ final class MethodEditCommands {
                                                     ExitCode.USAGE,
                                                     "No version of " + name + " is rolled out.",
                                                     "Name one of " + rollout.versions() + "."));
-            if (!isAbove(wanted, rollout.current())) {
+            if (!isNewerThan(wanted, rollout.current())) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Every client of "
@@ -317,7 +319,8 @@ final class MethodEditCommands {
                                 + " already, or a higher version.",
                         "To go back: holdfast method rollback " + name);
             }
-            return say(repository, repository.staged(rollout, wanted, percent), output, "");
+            return publishAndPrint(
+                    repository, repository.stage(rollout, wanted, percent), output, "");
         }
     }
 
@@ -343,20 +346,22 @@ final class MethodEditCommands {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             MethodRollout rollout = repository.rollout(name);
             Optional<Release> to =
-                    version == null ? rollout.previous() : Optional.of(listed(rollout, version));
-            if (to.isEmpty() && !EVERYWHERE.contains(name)) {
+                    version == null
+                            ? rollout.previous()
+                            : Optional.of(requireVersion(rollout, version));
+            if (to.isEmpty() && !BUILT_IN_METHODS.contains(name)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Method " + name + " has no earlier version.",
                         "Add one first, or remove the method: holdfast method remove " + name);
             }
-            if (to.filter(v -> isAbove(v, rollout.current())).isPresent()) {
+            if (to.filter(v -> isNewerThan(v, rollout.current())).isPresent()) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Version " + to.get() + " of " + name + " is not an earlier version.",
                         "To upgrade: holdfast method rollout " + name + " VERSION");
             }
-            return say(
+            return publishAndPrint(
                     repository,
                     rollout.rolledBack(to),
                     output,
@@ -387,23 +392,23 @@ final class MethodEditCommands {
         int run(ClusterClient cluster, CommandOutput output) {
             MethodStatementClient repository = new MethodStatementClient(cluster);
             if (version == null) {
-                var _ = repository.method(name);
+                var _ = repository.requireMethod(name);
                 MethodRollout rollout = repository.rolloutOrNone(name);
                 confirmation.require(
                         cluster.context().name(),
                         "Every agent will remove its package of "
                                 + name
                                 + ". "
-                                + (EVERYWHERE.contains(name)
+                                + (BUILT_IN_METHODS.contains(name)
                                         ? "It continues with what was installed manually."
                                         : "Clients whose backups need it: "
-                                                + repository.users(name).size()
+                                                + repository.clientsUsing(name).size()
                                                 + ". Its old backups can then be restored only as files."),
                         output);
-                return say(repository, rollout.without(rollout.versions()), output, "");
+                return publishAndPrint(repository, rollout.without(rollout.versions()), output, "");
             }
             MethodRollout rollout = repository.rollout(name);
-            Release gone = listed(rollout, version);
+            Release gone = requireVersion(rollout, version);
             MethodRollout rest = rollout.without(List.of(gone));
             if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
                 throw new CliException(
@@ -411,7 +416,7 @@ final class MethodEditCommands {
                         "Version " + gone + " of " + name + " is rolled out.",
                         "First: holdfast method rollback " + name);
             }
-            return say(repository, rest, output, "Version " + gone + " is removed.\n");
+            return publishAndPrint(repository, rest, output, "Version " + gone + " is removed.\n");
         }
     }
 }

@@ -36,7 +36,7 @@ final class MethodStatementClient {
 
     MethodStatementClient(ClusterClient cluster) {
         this.cluster = cluster;
-        cluster.identity().obey(RevokeSupport.known(cluster));
+        cluster.identity().obey(RevokeSupport.fetchRevocations(cluster));
         for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
             for (ResourceView view : cluster.read(api -> api.resources(type.word()))) {
                 SignedAdminStatement one = SignedAdminStatement.of(view.toResource());
@@ -63,7 +63,7 @@ final class MethodStatementClient {
     }
 
     /** @throws CliException if the repository has no such method */
-    Entry method(String name) {
+    Entry requireMethod(String name) {
         return entry(Resource.Type.METHOD, name)
                 .orElseThrow(() ->
                         new CliException(
@@ -78,7 +78,7 @@ final class MethodStatementClient {
      * @throws CliException if its signature is no longer valid
      */
     MethodRollout rollout(String name) {
-        Entry entry = method(name);
+        Entry entry = requireMethod(name);
         if (entry.signer().isEmpty()) {
             throw new CliException(
                     ExitCode.REFUSED,
@@ -104,7 +104,7 @@ final class MethodStatementClient {
     }
 
     /** Returns a vendor's keys; empty if the vendor is not trusted. */
-    List<PublicKey> keys(String vendor) {
+    List<PublicKey> trustedKeys(String vendor) {
         return entry(Resource.Type.VENDOR, vendor)
                 .filter(entry -> entry.signer().isPresent())
                 .map(entry -> ((VendorTrustStatement) entry.statement()).keys())
@@ -112,7 +112,7 @@ final class MethodStatementClient {
     }
 
     /** Returns the active clients that need a method. */
-    List<ResourceView> users(String method) {
+    List<ResourceView> clientsUsing(String method) {
         return cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                 .filter(view -> {
                     ClientResource client = ClientResource.of(view.toResource());
@@ -125,7 +125,7 @@ final class MethodStatementClient {
     }
 
     /** Returns the rollout with a version staged for a percentage of the method's clients. */
-    MethodRollout staged(MethodRollout rollout, Release version, int percent) {
+    MethodRollout stage(MethodRollout rollout, Release version, int percent) {
         if (percent < 1 || percent > 100) {
             throw new CliException(
                     ExitCode.USAGE,
@@ -135,29 +135,29 @@ final class MethodStatementClient {
         return rollout.staged(
                 version,
                 percent,
-                users(rollout.name()).stream().map(c -> c.id().toString()).toList());
+                clientsUsing(rollout.name()).stream().map(c -> c.id().toString()).toList());
     }
 
     /** Signs and saves a vendor's trusted keys. */
     Saved<VendorTrustStatement> trust(String vendor, List<PublicKey> keys) {
         return write(
                 new VendorTrustStatement(
-                        vendor, time(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
+                        vendor, nextTimestamp(Resource.Type.VENDOR, vendor).toEpochMilli(), keys));
     }
 
     /** Signs and saves a method's rollout. */
-    Saved<MethodRollout> say(MethodRollout rollout) {
-        return write(rollout.at(time(Resource.Type.METHOD, rollout.name())));
+    Saved<MethodRollout> publish(MethodRollout rollout) {
+        return write(rollout.at(nextTimestamp(Resource.Type.METHOD, rollout.name())));
     }
 
     /** Returns the current time, advanced if needed past that of the existing, validly signed statement. */
-    private Instant time(Resource.Type type, String name) {
-        long said =
+    private Instant nextTimestamp(Resource.Type type, String name) {
+        long previous =
                 entry(type, name)
                         .filter(entry -> entry.signer().isPresent())
                         .map(entry -> entry.statement().millis())
                         .orElse(0L);
-        return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), said + 1));
+        return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), previous + 1));
     }
 
     private <S extends AdminStatement> Saved<S> write(S statement) {
@@ -169,7 +169,7 @@ final class MethodStatementClient {
     }
 
     /** Signs this operator's statements again, unchanged, since each expires with its signer's certificate. */
-    void renew() {
+    void renewSignatures() {
         for (Entry entry : entries.values()) {
             if (entry.signer().equals(Optional.of(cluster.identity().identity().id()))) {
                 var _ = write(entry.statement());
@@ -178,7 +178,7 @@ final class MethodStatementClient {
     }
 
     /** Returns the nodes that store packages, best first and unreachable last. */
-    List<ClusterClient.NodeHealth> nodes() {
+    List<ClusterClient.NodeHealth> packageNodes() {
         return cluster.healthOfAll(
                 cluster.context().nodes().stream().filter(n -> n.site() != Site.WITNESS).toList());
     }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
         })
 final class MountCommand extends BackupReadCommand {
     @Parameters(index = "0", paramLabel = "DIR", description = "An empty folder.")
-    private Path folder = Path.of("");
+    private Path mountPoint = Path.of("");
 
     @Option(names = "--client", paramLabel = "CLIENT", description = "Only this client's backups.")
     private @Nullable String client;
@@ -43,8 +43,8 @@ final class MountCommand extends BackupReadCommand {
                     "Let other users of this machine read what the backed-up owners and modes allow them.")
     private boolean allowOther;
 
-    private static Path library() {
-        return FuseFileSystem.library()
+    private static Path requireFuseLibrary() {
+        return FuseFileSystem.findLibrary()
                 .filter(_ -> Files.exists(Path.of("/dev/fuse")))
                 .orElseThrow(() ->
                         new CliException(
@@ -54,19 +54,19 @@ final class MountCommand extends BackupReadCommand {
     }
 
     @Override
-    void check(CommandOutput output) throws IOException {
-        var _ = library();
-        if (!Files.isDirectory(folder) || ClusterFolderLayout.isOccupied(folder)) {
+    void validateOptions(CommandOutput output) throws IOException {
+        var _ = requireFuseLibrary();
+        if (!Files.isDirectory(mountPoint) || ClusterFolderLayout.isOccupied(mountPoint)) {
             throw new CliException(
                     ExitCode.USAGE,
-                    folder + " is not an empty folder.",
+                    mountPoint + " is not an empty folder.",
                     "Create one, and name that.");
         }
     }
 
     @Override
     int run(BackupReader backups, CommandOutput output) throws IOException, InterruptedException {
-        List<PieceView> shown = backups.all(client);
+        List<PieceView> shown = backups.listBackups(client);
         if (shown.isEmpty()) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -74,7 +74,7 @@ final class MountCommand extends BackupReadCommand {
                     "See: holdfast backups");
         }
         var _ = backups.unlock(shown.getFirst()); // asks for the passphrase now, and checks it
-        Path absolute = folder.toRealPath();
+        Path absolute = mountPoint.toRealPath();
         BackupNamespace.Opener opener =
                 backup -> {
                     PieceReader piece = backups.open(backup);
@@ -94,7 +94,7 @@ final class MountCommand extends BackupReadCommand {
                 new FuseFileSystem(
                         new BackupNamespace(shown, Instant.now(), opener), output::note)) {
             Runtime.getRuntime().addShutdownHook(new Thread(files::close, "unmount"));
-            files.mount(absolute, library(), allowOther);
+            files.mount(absolute, requireFuseLibrary(), allowOther);
             output.result(
                     Map.of("folder", absolute.toString(), "backups", shown.size()),
                     "Mounted %s at %s. End with Ctrl-C, or: umount %s"

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast node revoke l2 --reason 'disk was stolen'"})
 final class NodeCommand {
-    static StatusView.Member named(StatusView status, String node) {
+    static StatusView.Member requireMember(StatusView status, String node) {
         return status.members().stream()
                 .filter(m -> m.node().equals(node))
                 .findFirst()
@@ -46,10 +46,10 @@ final class NodeCommand {
     }
 
     private static void requireKnown(ClusterClient cluster, String node) {
-        var _ = named(cluster.read(api -> api.status()), node);
+        var _ = requireMember(cluster.read(api -> api.status()), node);
     }
 
-    static CliFormat.Table table(List<StatusView.Member> members) {
+    static CliFormat.Table toTable(List<StatusView.Member> members) {
         CliFormat.Table nodes =
                 new CliFormat.Table(
                         "NODE", "SITE", "ADDRESS", "ROLE", "EPOCH", ">LOG", "LAST CONTACT");
@@ -75,7 +75,7 @@ final class NodeCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<StatusView.Member> members = cluster.read(api -> api.status()).members();
-            output.result(members, table(members).toString());
+            output.result(members, toTable(members).toString());
             return ExitCode.DONE;
         }
     }
@@ -99,7 +99,7 @@ final class NodeCommand {
             StatusView status = cluster.read(api -> api.status());
             Shown shown =
                     new Shown(
-                            named(status, node),
+                            requireMember(status, node),
                             cluster.read(api -> api.certificates()).stream()
                                     .filter(c ->
                                             NodeCredentialIssuer.subjects(node)
@@ -110,8 +110,8 @@ final class NodeCommand {
                                     .toList());
             StringBuilder text = new StringBuilder();
             shown.needs().forEach(n -> text.append("! ").append(n.line()).append('\n'));
-            text.append(table(List.of(shown.node()))).append('\n');
-            output.result(shown, text + CertificatesCommand.show(shown.certificates()));
+            text.append(toTable(List.of(shown.node()))).append('\n');
+            output.result(shown, text + CertificatesCommand.formatTable(shown.certificates()));
             return ExitCode.DONE;
         }
     }
@@ -136,7 +136,7 @@ final class NodeCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             requireKnown(cluster, node);
-            return RevokeSupport.revoke(
+            return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
                     confirmation,
@@ -156,38 +156,39 @@ final class NodeCommand {
         @Parameters(index = "0", paramLabel = "NODE", description = "See: holdfast status.")
         private String node = "";
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
                 description =
                         "Write the keys here instead, into its folder below the one that init made. Needs no active site.")
-        private boolean folder;
+        private boolean writeFolder;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            StatusView.Member member = named(cluster.read(api -> api.status()), node);
+            StatusView.Member member = requireMember(cluster.read(api -> api.status()), node);
             Path dir = cluster.context().clusterDir();
-            if (!folder) {
+            if (!writeFolder) {
                 InvitationIssuer issuer = new InvitationIssuer(cluster, validity);
                 boolean neverRan =
                         !member.reachable()
-                                && issuer.untaken("node/" + node)
+                                && issuer.findUnused("node/" + node)
                                         .filter(i -> i.more().containsKey(Invitation.FIRST))
                                         .isPresent();
                 Saved<JoinShellSnippet> invited =
-                        issuer.node(
+                        issuer.inviteNode(
                                 node,
                                 Site.ofWord(member.site()),
                                 Endpoint.parse(member.address()).host(),
-                                members.open(cluster),
-                                members.sealed(dir),
+                                caOptions.open(cluster),
+                                caOptions.encryptedFiles(dir),
                                 neverRan);
-                output.saved(invited, invited.result().text());
+                output.printSaved(invited, invited.result().text());
                 return ExitCode.DONE;
             }
-            Path file = ClusterFolderLayout.node(members.clusterDir(dir), node).resolve("node.yml");
+            Path file =
+                    ClusterFolderLayout.node(caOptions.clusterDir(dir), node).resolve("node.yml");
             UnreadableFileExplainer.requireReadable(file);
             if (!Files.isRegularFile(file)) {
                 throw new CliException(
@@ -197,8 +198,8 @@ final class NodeCommand {
             }
             List<Path> written =
                     new NodeCredentialIssuer(
-                                    members.open(cluster),
-                                    RevokeSupport.known(cluster),
+                                    caOptions.open(cluster),
+                                    RevokeSupport.fetchRevocations(cluster),
                                     InstantSource.system())
                             .again(file);
             output.result(

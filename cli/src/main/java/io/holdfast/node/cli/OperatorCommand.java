@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example: holdfast operator list"})
 final class OperatorCommand {
     /** Saves an operator's resource, with the certificate's expiry and rights. */
-    static Saved<ResourceView> record(
+    static Saved<ResourceView> register(
             ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
         Resource resource =
                 new OperatorResource(
@@ -57,14 +57,14 @@ final class OperatorCommand {
         return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
     }
 
-    static Optional<ResourceView> recorded(ClusterClient cluster, String name) {
+    static Optional<ResourceView> findOperator(ClusterClient cluster, String name) {
         return cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst();
     }
 
     /** Warns about scopes that match no client, since a typo would otherwise go unnoticed until access is needed. */
-    static void noteEmptyScopes(ClusterClient cluster, Rights rights, CommandOutput output) {
+    static void warnOfEmptyScopes(ClusterClient cluster, Rights rights, CommandOutput output) {
         for (Rights.Held held : rights.roles()) {
             Rights alone = new Rights(List.of(held));
             if (!alone.may(Permission.VIEW)
@@ -106,22 +106,22 @@ final class OperatorCommand {
                         "viewer, restore-operator, backup-operator, dr-operator, security-officer or administrator (the default); with :group=NAME or :domain=NAME for those clients alone. May be repeated.")
         private List<String> roles = List.of();
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
             Rights rights =
                     roles.isEmpty() ? Rights.ADMINISTRATOR : Rights.parse(String.join(",", roles));
-            noteEmptyScopes(cluster, rights, output);
+            warnOfEmptyScopes(cluster, rights, output);
             OperatorContext context = cluster.context();
-            Optional<ResourceView> before = recorded(cluster, name);
-            RevocationLookup revocations = RevokeSupport.known(cluster);
+            Optional<ResourceView> before = findOperator(cluster, name);
+            RevocationLookup revocations = RevokeSupport.fetchRevocations(cluster);
             String subject = PeerIdentity.OPERATOR + "/" + name;
-            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
+            InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             if (before.isPresent()
                     && revocations.until(subject).isEmpty()
-                    && inviting.untaken(subject).isEmpty()) {
+                    && invitations.findUnused(subject).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "Operator " + name + " already exists.",
@@ -135,14 +135,15 @@ final class OperatorCommand {
                         "A user or token named " + name + " already exists.",
                         "Choose another name.");
             }
-            Path dir = members.clusterDir(context.clusterDir());
+            Path dir = caOptions.clusterDir(context.clusterDir());
             Path home = folder;
-            CertificateAuthority issuer = members.open(cluster).giving(rights);
+            CertificateAuthority issuer = caOptions.open(cluster).giving(rights);
             UUID id = before.map(ResourceView::id).orElseGet(JobCommandSupport::newId);
             if (home == null) {
                 Saved<JoinShellSnippet> invited =
-                        inviting.operator(name, id, issuer, members.sealed(dir));
-                output.saved(invited, "Operator " + name + " is added. " + invited.result().text());
+                        invitations.inviteOperator(name, id, issuer, caOptions.encryptedFiles(dir));
+                output.printSaved(
+                        invited, "Operator " + name + " is added. " + invited.result().text());
                 return ExitCode.DONE;
             }
             MemberCredentials credentials =
@@ -159,7 +160,7 @@ final class OperatorCommand {
             Path file = OperatorFolder.write(home, context, name, credentials, dir);
             Saved<ResourceView> saved;
             try {
-                saved = record(cluster, id, name, credentials.chain().getFirst());
+                saved = register(cluster, id, name, credentials.chain().getFirst());
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNKNOWN) {
                     OperatorFolder.delete(home);
@@ -169,7 +170,7 @@ final class OperatorCommand {
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("operator", name);
             result.put("context", file.toString());
-            output.saved(
+            output.printSaved(
                     saved.with(result),
                     "Operator "
                             + name
@@ -195,13 +196,13 @@ final class OperatorCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            if (recorded(cluster, name).isEmpty()) {
+            if (findOperator(cluster, name).isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "There is no operator " + name + ".",
                         "See: holdfast operator list.");
             }
-            return RevokeSupport.revoke(
+            return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
                     confirmation,

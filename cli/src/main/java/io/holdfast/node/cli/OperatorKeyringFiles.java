@@ -37,13 +37,13 @@ import java.util.function.Consumer;
 
 /** Keeps the passphrase-protected files of an administrator's folder up to date: {@code ca}, and {@code init}'s MBR and root CA. */
 final class OperatorKeyringFiles {
-    private static final String MBR = "mbr.json";
-    private static final String SEALED = "key.sealed";
+    private static final String MBR_FILE = "mbr.json";
+    private static final String SEALED_KEY_FILE = "key.sealed";
 
     private OperatorKeyringFiles() {}
 
     /** Fetches the leader's keyring if it differs from the folder's. A failure only produces a notice. */
-    static void follow(
+    static void syncWithLeader(
             OperatorContext context, ClusterClient.NodeHealth leader, Consumer<String> notes) {
         HealthView health = leader.health();
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
@@ -54,13 +54,13 @@ final class OperatorKeyringFiles {
             if (!folder.keyring().map(Keyring::fingerprint).equals(Optional.of(health.keyring()))) {
                 Optional<DomainKeyResource> holder =
                         KeyringSlots.holder(
-                                        KeyCommand.keys(
+                                        KeyCommand.toDomainKeys(
                                                 leader.api()
                                                         .resources(
                                                                 Resource.Type.DOMAIN_KEY.word())))
                                 .filter(key -> !key.slots().isEmpty());
                 if (holder.isPresent()) {
-                    adopt(context, holder.get(), Epoch.parse(health.epoch()));
+                    installKeyring(context, holder.get(), Epoch.parse(health.epoch()));
                 }
             }
         } catch (IOException | FormatException | ApiException e) {
@@ -74,7 +74,7 @@ final class OperatorKeyringFiles {
     }
 
     /** @param holder the key that holds the keyring, in a cluster state of this epoch */
-    static void adopt(OperatorContext context, DomainKeyResource holder, Epoch epoch)
+    static void installKeyring(OperatorContext context, DomainKeyResource holder, Epoch epoch)
             throws IOException {
         KeyringFolder folder = new KeyringFolder(context.clusterDir());
         Keyring next = KeyringSlots.keyring(holder).orElse(null);
@@ -89,13 +89,13 @@ final class OperatorKeyringFiles {
             throw new IOException("this cluster's CA has not signed the change");
         }
         // Write the ca folder last, so that an interrupted update is retried.
-        reviseRoot(folder.home(), next);
-        reviseMbr(folder.home(), holder);
+        updateRootKey(folder.home(), next);
+        updateMbr(folder.home(), holder);
         folder.adopt(holder, epoch);
     }
 
-    private static Path rootKey(Path home) {
-        return ClusterFolderLayout.rootAuthority(home).resolve(SEALED);
+    private static Path rootKeyFile(Path home) {
+        return ClusterFolderLayout.rootAuthority(home).resolve(SEALED_KEY_FILE);
     }
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
@@ -104,14 +104,14 @@ final class OperatorKeyringFiles {
                 : Optional.empty();
     }
 
-    private static void reviseRoot(Path home, Keyring next) throws IOException {
-        Path file = rootKey(home);
+    private static void updateRootKey(Path home, Keyring next) throws IOException {
+        Path file = rootKeyFile(home);
         if (keyringIn(file).filter(next::hasSecretsOf).isPresent()) {
             DurableFile.writePrivate(file, EncryptedKeyFile.revised(file, next).getBytes(UTF_8));
         }
     }
 
-    private static void reviseMbr(Path home, DomainKeyResource holder) throws IOException {
+    private static void updateMbr(Path home, DomainKeyResource holder) throws IOException {
         Optional<MbrRecoveryKeys> next = mbrKeys(home).flatMap(old -> old.revised(holder));
         if (next.isPresent()) {
             writeMbrKeys(home, next.get());
@@ -119,14 +119,14 @@ final class OperatorKeyringFiles {
     }
 
     private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
-        Path file = home.resolve(MBR);
+        Path file = home.resolve(MBR_FILE);
         return Files.isRegularFile(file)
                 ? MbrRecoveryKeys.in(TextFiles.decode(InputFiles.read(file)))
                 : Optional.empty();
     }
 
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
-        Path file = home.resolve(MBR);
+        Path file = home.resolve(MBR_FILE);
         String text = TextFiles.decode(InputFiles.read(file));
         String line = MbrFormat.keysLine(MbrRecoveryKeys.in(text).orElseThrow().toJson());
         DurableFile.writePrivate(
@@ -134,13 +134,14 @@ final class OperatorKeyringFiles {
     }
 
     /** The cluster key in the folder's MBR; empty when there is none for this CA. */
-    static Optional<KeyPair> clusterKey(Path home, CertificateAuthority members)
+    static Optional<KeyPair> clusterKey(Path home, CertificateAuthority memberCa)
             throws IOException {
         Optional<MbrRecoveryKeys> keys = mbrKeys(home);
         try {
             return keys.isEmpty()
                     ? Optional.empty()
-                    : Optional.of(keys.get().open(members.credentials().key(), members.cluster()));
+                    : Optional.of(
+                            keys.get().open(memberCa.credentials().key(), memberCa.cluster()));
         } catch (WrongKey e) {
             return Optional.empty();
         }
@@ -169,7 +170,7 @@ final class OperatorKeyringFiles {
             Consumer<String> notes) {
         try {
             DurableFile.writePrivate(
-                    folder.resolve(SEALED),
+                    folder.resolve(SEALED_KEY_FILE),
                     EncryptedKeyFile.of(root.credentials().key(), keyring, new SecureRandom())
                             .getBytes(UTF_8));
         } catch (IOException e) {
@@ -183,9 +184,9 @@ final class OperatorKeyringFiles {
     }
 
     /** Re-encrypts under the keyring a root CA that was not taken offline and is still encrypted with this passphrase itself. */
-    static void convertRoot(Path home, char[] passphrase, Keyring.Unlocked keyring)
+    static void migrateRootKey(Path home, char[] passphrase, Keyring.Unlocked keyring)
             throws IOException {
-        Path file = rootKey(home);
+        Path file = rootKeyFile(home);
         if (!Files.isRegularFile(file) || keyringIn(file).isPresent()) {
             return;
         }

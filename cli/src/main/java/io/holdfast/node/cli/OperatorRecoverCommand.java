@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
             "Example: holdfast operator recover ada --config /srv/holdfast/nodes/d1/node.yml"
         })
 final class OperatorRecoverCommand implements Callable<Integer> {
-    private static final Duration UNLISTED = Duration.ofDays(1);
+    private static final Duration UNREGISTERED_VALIDITY = Duration.ofDays(1);
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -58,7 +58,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             names = "--folder",
             paramLabel = "DIR",
             description = "For key and context. Default: ~/.config/holdfast.")
-    private Path folder = CommonOptions.usualFolder();
+    private Path folder = CommonOptions.defaultFolder();
 
     @Option(
             names = "--passphrase-file",
@@ -77,9 +77,9 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                 new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
-            EmergencyAccess rescue = EmergencyAccess.open(config, passphrase);
-            try (ClusterClient cluster = rescue.client(output::note)) {
-                recover(rescue, cluster, passphrase, output);
+            EmergencyAccess access = EmergencyAccess.open(config, passphrase);
+            try (ClusterClient cluster = access.connect(output::note)) {
+                recover(access, cluster, passphrase, output);
             }
             return ExitCode.DONE;
         } finally {
@@ -88,44 +88,50 @@ final class OperatorRecoverCommand implements Callable<Integer> {
     }
 
     private void recover(
-            EmergencyAccess rescue, ClusterClient cluster, char[] passphrase, CommandOutput output)
+            EmergencyAccess access, ClusterClient cluster, char[] passphrase, CommandOutput output)
             throws IOException {
         Instant begin =
-                RevokeSupport.known(cluster)
+                RevokeSupport.fetchRevocations(cluster)
                         .begin(
                                 PeerIdentity.OPERATOR + "/" + name,
                                 InstantSource.system().instant().minus(CertificateAuthority.EARLY));
-        MemberCredentials brief =
-                rescue.members().enrol(PeerIdentity.OPERATOR, name, begin, UNLISTED, List.of());
+        MemberCredentials temporary =
+                access.memberCa()
+                        .enrol(
+                                PeerIdentity.OPERATOR,
+                                name,
+                                begin,
+                                UNREGISTERED_VALIDITY,
+                                List.of());
         Path context =
                 OperatorFolder.fill(
                         folder.toAbsolutePath().normalize(),
                         cluster.context().name(),
                         cluster.context().nodes(),
                         name,
-                        brief,
-                        EscrowedFiles.issuer(rescue.home()));
+                        temporary,
+                        EscrowedFiles.issuer(access.home()));
         Path identity = OperatorContext.read(context).identity();
         DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
         for (ResourceView view :
                 cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
             DomainKeyResource key = DomainKeyResource.of(view.toResource());
-            DomainEnrolmentKey.of(key.domain(), KeyCommand.open(key, keys)).save(identity);
+            DomainEnrolmentKey.of(key.domain(), KeyCommand.unlock(key, keys)).save(identity);
         }
         MemberCredentials full =
-                rescue.members()
+                access.memberCa()
                         .enrol(
                                 PeerIdentity.OPERATOR,
                                 name,
                                 begin,
                                 ClusterFolderCreator.MEMBER_VALIDITY,
                                 List.of());
-        boolean listed = list(cluster, full, output);
+        boolean listed = tryRegister(cluster, full, output);
         if (listed) {
             full.save(identity);
         }
         String until =
-                (listed ? full : brief).chain().getFirst().getNotAfter().toInstant().toString();
+                (listed ? full : temporary).chain().getFirst().getNotAfter().toInstant().toString();
         output.result(
                 new Recovered(name, context.toString(), until, listed),
                 "You are operator "
@@ -135,16 +141,16 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         + (listed
                                 ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
                                 : ". Repeat this command once a site is active, to keep access.\n")
-                        + CommonOptions.howToUse(context));
+                        + CommonOptions.usageHint(context));
     }
 
-    private boolean list(
+    private boolean tryRegister(
             ClusterClient cluster, MemberCredentials credentials, CommandOutput output) {
         try {
             var _ =
-                    OperatorCommand.record(
+                    OperatorCommand.register(
                             cluster,
-                            OperatorCommand.recorded(cluster, name)
+                            OperatorCommand.findOperator(cluster, name)
                                     .map(ResourceView::id)
                                     .orElseGet(JobCommandSupport::newId),
                             name,

@@ -61,14 +61,14 @@ final class OwnerCommand {
                 names = "--orphaned",
                 description =
                         "Only those for which nobody can sign in to the portal, or whose owner says that they are not theirs.")
-        private boolean orphaned;
+        private boolean orphanedOnly;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<OwnerApi.Owned> all =
                     cluster.read(api -> api.systems()).stream()
                             .filter(system ->
-                                    !orphaned
+                                    !orphanedOnly
                                             || system.people().isEmpty()
                                             || declinedBy(system).isPresent())
                             .toList();
@@ -120,17 +120,17 @@ final class OwnerCommand {
                             "BY",
                             "COMMENT");
             for (OwnerApi.Verdict verdict : all) {
-                OwnerApi.Judgement said = verdict.judgement();
+                OwnerApi.Judgement judgement = verdict.judgement();
                 table.row(
-                        CliFormat.time(said.test().began()),
-                        CliFormat.time(said.test().point()),
-                        CliFormat.bytes(said.test().bytes()),
-                        CliFormat.millis(said.test().millis()),
+                        CliFormat.time(judgement.test().began()),
+                        CliFormat.time(judgement.test().point()),
+                        CliFormat.bytes(judgement.test().bytes()),
+                        CliFormat.millis(judgement.test().millis()),
                         verdict.flaw() != null
                                 ? "VOID: " + verdict.flaw()
-                                : said.satisfied() ? "satisfied" : "not satisfied",
+                                : judgement.satisfied() ? "satisfied" : "not satisfied",
                         verdict.by(),
-                        said.comment());
+                        judgement.comment());
             }
             output.result(
                     all,
@@ -186,7 +186,8 @@ final class OwnerCommand {
                             LogSanitizer.of(message.text())));
             String shown = all.isEmpty() ? "No messages about " + client + "." : table.toString();
             saved.ifPresentOrElse(
-                    done -> output.saved(done.with(all), shown), () -> output.result(all, shown));
+                    done -> output.printSaved(done.with(all), shown),
+                    () -> output.result(all, shown));
             return ExitCode.DONE;
         }
     }
@@ -210,17 +211,17 @@ final class OwnerCommand {
         @Option(
                 names = "--all",
                 description = "Every owner that has several clients, or has a permit.")
-        private boolean all;
+        private boolean allOwners;
 
         @Option(names = "--off", description = "Revoke the permit instead; needs no passphrase.")
-        private boolean off;
+        private boolean revoke;
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output)
                 throws IOException, CertificateException {
-            if (all == (name != null)) {
+            if (allOwners == (name != null)) {
                 throw new CliException(
                         ExitCode.USAGE, "Missing owner.", "Name an owner, or give --all.");
             }
@@ -233,9 +234,9 @@ final class OwnerCommand {
             List<ResourceView> owners =
                     cluster.read(api -> api.resources(Resource.Type.OWNER.word())).stream()
                             .filter(owner ->
-                                    all
-                                            ? has(owner)
-                                                    || (!off
+                                    allOwners
+                                            ? hasPermit(owner)
+                                                    || (!revoke
                                                             && clients.getOrDefault(
                                                                                     owner.name(),
                                                                                     List.of())
@@ -246,44 +247,46 @@ final class OwnerCommand {
             if (owners.isEmpty()) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        all
+                        allOwners
                                 ? "No owner has several clients, or a permit."
                                 : "There is no owner " + name + ".",
                         "See: holdfast owner systems.");
             }
             CertificateAuthority issuer =
-                    off
+                    revoke
                             ? null
-                            : members.open(cluster).giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
+                            : caOptions
+                                    .open(cluster)
+                                    .giving(Rights.of(Rights.Role.RESTORE_OPERATOR));
             Map<String, List<String>> done = new TreeMap<>();
             Saved<?> saved = null;
             for (ResourceView owner : owners) {
                 List<Resource> own =
-                        off ? List.of() : clients.getOrDefault(owner.name(), List.of());
-                saved = write(cluster, owner, own, issuer);
+                        revoke ? List.of() : clients.getOrDefault(owner.name(), List.of());
+                saved = savePermit(cluster, owner, own, issuer);
                 List<String> names = own.stream().map(Resource::name).toList();
                 done.put(owner.name(), names);
                 output.note(
                         "Owner "
                                 + owner.name()
-                                + (off
+                                + (revoke
                                         ? " has no permit."
                                         : " may restore among: " + String.join(", ", names) + "."));
             }
-            output.saved(
+            output.printSaved(
                     Objects.requireNonNull(saved).with(done),
-                    (off ? "Revoked: " : "Signed: ")
+                    (revoke ? "Revoked: " : "Signed: ")
                             + done.size()
                             + (done.size() == 1 ? " permit." : " permits."));
             return ExitCode.DONE;
         }
 
-        private static boolean has(ResourceView owner) {
+        private static boolean hasPermit(ResourceView owner) {
             return !owner.optional().getOrDefault(OwnerResource.PERMIT, "").isEmpty();
         }
 
         /** Saves the permit. Revokes the previous one if it covered more clients or keys, since a node may have kept a copy. */
-        private static Saved<ResourceView> write(
+        private static Saved<ResourceView> savePermit(
                 ClusterClient cluster,
                 ResourceView owner,
                 List<Resource> clients,
@@ -303,7 +306,7 @@ final class OwnerCommand {
             String permit = "";
             if (issuer != null) {
                 Instant begin =
-                        RevokeSupport.known(cluster)
+                        RevokeSupport.fetchRevocations(cluster)
                                 .begin(
                                         subject,
                                         InstantSource.system()

@@ -18,31 +18,33 @@ final class PagedPieceFetcher {
 
     /** Returns the backups of all clients, from any node. */
     static Stream<PieceView> all(ClusterClient cluster) {
-        return of(null, filter -> cluster.read(api -> known(api, filter, cluster::note)));
+        return stream(
+                null, filter -> cluster.read(api -> fetchAvailable(api, filter, cluster::note)));
     }
 
     /** Fetches one page. If some catalogs are unreachable, returns a partial page and reports each to {@code warnings}. */
-    static List<PieceView> known(NodeApi api, PieceFilter filter, Consumer<String> silent) {
+    static List<PieceView> fetchAvailable(
+            NodeApi api, PieceFilter filter, Consumer<String> warnings) {
         try {
             return api.pieces(filter);
-        } catch (ApiException whole) {
-            if (whole.kind() != ApiException.Kind.UNAVAILABLE) {
-                throw whole;
+        } catch (ApiException original) {
+            if (original.kind() != ApiException.Kind.UNAVAILABLE) {
+                throw original;
             }
             CatalogApi.PieceList list;
             try {
                 list = api.listPieces(filter);
             } catch (ApiException e) {
-                throw whole; // also if the node is too old to support partial lists
+                throw original; // also if the node is too old to support partial lists
             }
-            list.silent().forEach(one -> silent.accept(one.message()));
+            list.silent().forEach(one -> warnings.accept(one.message()));
             return list.pieces();
         }
     }
 
     /** Streams backups newest first, without duplicates. Pages are fetched lazily. */
-    static Stream<PieceView> of(
-            @Nullable String client, Function<PieceFilter, List<PieceView>> ask) {
-        return BackupPages.from(new PieceFilter(client, PieceFilter.MOST), ask);
+    static Stream<PieceView> stream(
+            @Nullable String client, Function<PieceFilter, List<PieceView>> fetchPage) {
+        return BackupPages.from(new PieceFilter(client, PieceFilter.MOST), fetchPage);
     }
 }

@@ -38,7 +38,7 @@ final class PassphraseCommand {
 
     private record Listed(List<Named> passphrases, List<String> behind) {}
 
-    static String warning(List<String> behind) {
+    static String outdatedNodesWarning(List<String> behind) {
         return behind.isEmpty()
                 ? ""
                 : "Not confirmed by "
@@ -64,10 +64,10 @@ final class PassphraseCommand {
             return file == null ? Optional.empty() : Optional.of(read());
         }
 
-        Keyring.Unlocked set(KeyringEditor editor, String name) throws IOException {
+        Keyring.Unlocked applyTo(KeyringEditor editor, String name) throws IOException {
             char[] next = read();
             try {
-                return editor.with(name, next);
+                return editor.withPassphrase(name, next);
             } finally {
                 Arrays.fill(next, '\0');
             }
@@ -80,7 +80,7 @@ final class PassphraseCommand {
                 names = "--passphrase-file",
                 paramLabel = "FILE",
                 description = "First line: a current passphrase. Default: ask.")
-        private @Nullable Path file;
+        private @Nullable Path passphraseFile;
 
         /** The keyring's next revision, the affected passphrase's name, and a word for the output, such as "added". */
         record Edit(Keyring.Unlocked next, String name, String verb) {}
@@ -89,21 +89,21 @@ final class PassphraseCommand {
 
         @Override
         final int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            char[] passphrase = PassphraseReader.read(file, false);
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
                 KeyringEditor editor = new KeyringEditor(cluster, passphrase);
                 Edit edit = edit(editor);
                 Saved<?> saved = editor.save(edit.next());
                 List<String> behind = editor.awaitNodes();
                 List<String> names = List.copyOf(edit.next().keyring().passphrases().keySet());
-                output.saved(
+                output.printSaved(
                         saved.with(new Changed(edit.name(), names, behind)),
                         "Passphrase "
                                 + edit.name()
                                 + " is "
                                 + edit.verb()
                                 + ".\n"
-                                + warning(behind)
+                                + outdatedNodesWarning(behind)
                                 + "Replace your copies of mbr.json with a node's: a copy opens with the passphrases that it was made with.\n");
                 return behind.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
             } finally {
@@ -124,12 +124,12 @@ final class PassphraseCommand {
                 "Example: holdfast key passwd --passphrase-file old.txt --new-passphrase-file new.txt"
             })
     static final class Passwd extends Change {
-        @Mixin private NewPassphrase next = new NewPassphrase();
+        @Mixin private NewPassphrase newPassphrase = new NewPassphrase();
 
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
             String name = editor.keyring().name();
-            return new Edit(next.set(editor, name), name, "changed");
+            return new Edit(newPassphrase.applyTo(editor, name), name, "changed");
         }
     }
 
@@ -145,7 +145,7 @@ final class PassphraseCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "Whose it is.")
         private String name = "";
 
-        @Mixin private NewPassphrase next = new NewPassphrase();
+        @Mixin private NewPassphrase newPassphrase = new NewPassphrase();
 
         @Override
         Edit edit(KeyringEditor editor) throws IOException {
@@ -170,7 +170,7 @@ final class PassphraseCommand {
                                 + " passphrases; nothing was changed.",
                         "Remove one first: holdfast key passphrase remove NAME");
             }
-            return new Edit(next.set(editor, name), name, "added");
+            return new Edit(newPassphrase.applyTo(editor, name), name, "added");
         }
     }
 
@@ -200,7 +200,7 @@ final class PassphraseCommand {
                         "Passphrase " + name + " is the one that you gave; nothing was changed.",
                         "Give another one, to show that the backups can still be opened.");
             }
-            return new Edit(editor.without(name), name, "removed");
+            return new Edit(editor.withoutPassphrase(name), name, "removed");
         }
     }
 
@@ -215,12 +215,12 @@ final class PassphraseCommand {
             List<DomainKeyResource> keys = cluster.read(ReadGrantInputs::domains);
             Optional<Keyring> keyring = KeyringSlots.keyring(keys);
             List<Named> all =
-                    keyring.map(Listing::named)
+                    keyring.map(Listing::entriesOf)
                             .orElse(List.of(new Named(Keyring.FIRST, null, null)));
             List<String> behind =
                     keyring.map(ring ->
-                                    KeyringEditor.names(
-                                            KeyringEditor.behind(
+                                    KeyringEditor.nodeIds(
+                                            KeyringEditor.outdatedNodes(
                                                     cluster,
                                                     KeyringEditor.nodesWithKeys(cluster),
                                                     ring)))
@@ -233,11 +233,11 @@ final class PassphraseCommand {
                             one.by() == null ? "-" : one.by()));
             output.result(
                     new Listed(all, behind),
-                    table.toString().stripTrailing() + "\n" + warning(behind));
+                    table.toString().stripTrailing() + "\n" + outdatedNodesWarning(behind));
             return ExitCode.DONE;
         }
 
-        private static List<Named> named(Keyring keyring) {
+        private static List<Named> entriesOf(Keyring keyring) {
             return keyring.passphrases().entrySet().stream()
                     .map(one ->
                             new Named(

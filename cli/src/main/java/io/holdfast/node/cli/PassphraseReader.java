@@ -43,11 +43,11 @@ final class PassphraseReader {
                 file == null
                         ? new String(prompt(isNew, question, option))
                                 .getBytes(StandardCharsets.UTF_8)
-                        : contents(file);
+                        : readFile(file);
         String line = TextFiles.firstLine(bytes);
-        String asBefore = firstLineAsUtf8(bytes);
+        String legacy = firstLineAsUtf8(bytes);
         Arrays.fill(bytes, (byte) 0);
-        if (line.length() < MIN_CHARS && (isNew || asBefore.length() < MIN_CHARS)) {
+        if (line.length() < MIN_CHARS && (isNew || legacy.length() < MIN_CHARS)) {
             throw new CliException(
                     ExitCode.USAGE,
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
@@ -57,19 +57,19 @@ final class PassphraseReader {
         }
         String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
         return Stream.concat(
-                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, asBefore),
-                        savedByNotepad(line))
+                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, legacy),
+                        notepadSpellings(line))
                 .distinct()
                 .collect(Collectors.joining("\n"))
                 .toCharArray();
     }
 
     /** Returns how release 0.2 decoded this text from each of Notepad's usual encodings, so that typing it opens such a cluster. */
-    private static Stream<String> savedByNotepad(String words) {
+    private static Stream<String> notepadSpellings(String text) {
         return Stream.of(
-                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_8),
-                        ("\uFEFF" + words).getBytes(StandardCharsets.UTF_16LE),
-                        words.getBytes(Charset.forName("windows-1252")))
+                        ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8),
+                        ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
+                        text.getBytes(Charset.forName("windows-1252")))
                 .map(PassphraseReader::firstLineAsUtf8);
     }
 
@@ -83,7 +83,7 @@ final class PassphraseReader {
                 .orElse("");
     }
 
-    private static byte[] contents(Path file) throws IOException {
+    private static byte[] readFile(Path file) throws IOException {
         UnreadableFileExplainer.requireReadable(file);
         if (!Files.isRegularFile(file)) {
             throw new CliException(
@@ -100,7 +100,7 @@ final class PassphraseReader {
         return Files.readAllBytes(file);
     }
 
-    private static char[] prompt(boolean twice, String question, String option) {
+    private static char[] prompt(boolean confirm, String question, String option) {
         Terminal terminal =
                 Terminal.find()
                         .orElseThrow(() ->
@@ -110,11 +110,11 @@ final class PassphraseReader {
                                                 + " to ask at.",
                                         "Use " + option + " FILE."));
         char[] one = terminal.readPassword(question);
-        char[] two = twice ? terminal.readPassword("Again: ") : one;
+        char[] two = confirm ? terminal.readPassword("Again: ") : one;
         if (one == null || two == null) {
             throw new CliException(ExitCode.USAGE, "No passphrase was typed.", "Try again.");
         }
-        if (twice) {
+        if (confirm) {
             TypedPassphrase.check(new String(one), new String(two));
         }
         return one;

@@ -26,7 +26,7 @@ final class PitrBackupSelector {
             throws InterruptedException {
         BackupSelection newest = BackupSelection.find(cluster, text, null);
         Source source =
-                newest.named()
+                newest.namedSource()
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
@@ -50,8 +50,8 @@ final class PitrBackupSelector {
         }
         if (until.isEmpty()) {
             BackupSelection latest =
-                    shipped.map(found -> wal.orElseThrow().later(found, newest)).orElse(newest);
-            wal.flatMap(WalBackupSelector::state)
+                    shipped.map(found -> wal.orElseThrow().laterOf(found, newest)).orElse(newest);
+            wal.flatMap(WalBackupSelector::shippingStatus)
                     .map(ClientView.Wal::problem)
                     .ifPresent(problem ->
                             cluster.note(
@@ -69,14 +69,15 @@ final class PitrBackupSelector {
         Instant moment = until.get();
         long micros = ChronoUnit.MICROS.between(Instant.EPOCH, moment);
         List<BackupSelection> all =
-                BackupSelection.allowed(cluster, newest.piece().client(), source.toString());
+                BackupSelection.eligibleBackups(
+                        cluster, newest.piece().client(), source.toString());
         Optional<BackupSelection> running =
                 all.stream()
                         .filter(c -> c.piece().backupTime().micros() < micros)
                         .findFirst()
                         .filter(c ->
                                 DumpNotes.of(cluster, c)
-                                        .taken()
+                                        .takenAt()
                                         .filter(end -> !end.isBefore(moment))
                                         .isPresent());
         List<BackupSelection> later =
@@ -90,7 +91,7 @@ final class PitrBackupSelector {
                                         .filter(c ->
                                                 !c.piece().lacks().contains(source.toString())
                                                         || DumpNotes.of(cluster, c)
-                                                                .taken()
+                                                                .takenAt()
                                                                 .isPresent())
                                         .findFirst())
                         .or(() -> later.stream().findFirst());

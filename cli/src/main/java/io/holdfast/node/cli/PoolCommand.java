@@ -34,9 +34,9 @@ import picocli.CommandLine.Option;
         footer = {"", "Example: holdfast storage pool --wait 3600"})
 final class PoolCommand extends ApiCommand {
     /** The fields that a new pooled device inherits from a device that one of its storages already serves. */
-    static final Set<String> INHERITED = Set.of("ip", "storage", "location");
+    static final Set<String> INHERITED_FIELDS = Set.of("ip", "storage", "location");
 
-    private static final int MOST_NAMED = 5;
+    private static final int MAX_BACKUPS_LISTED = 5;
 
     @Option(
             names = "--wait",
@@ -99,39 +99,39 @@ final class PoolCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
-        List<PoolResource> pools = pools(cluster);
+        List<PoolResource> pools = fetchPools(cluster);
         while (!isSettled(pools, cluster) && System.nanoTime() - deadline < 0) {
             Thread.sleep(500);
-            pools = pools(cluster);
+            pools = fetchPools(cluster);
         }
         StatusView status = cluster.read(api -> api.status());
-        Map<Endpoint, List<AbsentMember>> absent = absent(cluster);
+        Map<Endpoint, List<AbsentMember>> absent = fetchAbsentMembers(cluster);
         List<Shown> shown =
                 pools.stream()
                         .map(pool ->
-                                shown(
+                                toView(
                                         pool,
                                         status.stores(),
                                         openBackups(pool, cluster),
                                         absent.getOrDefault(pool.storage(), List.of()).stream()
-                                                .map(one -> shown(one, status.needs()))
+                                                .map(one -> toView(one, status.needs()))
                                                 .toList()))
                         .toList();
         output.result(
                 shown,
                 shown.isEmpty()
                         ? "There is no pool: each storage stands alone. See: holdfast storage pool --help"
-                        : text(shown));
+                        : format(shown));
         return waitSeconds == 0 || isSettled(pools, cluster) ? ExitCode.DONE : ExitCode.INCOMPLETE;
     }
 
-    private static List<PoolResource> pools(ClusterClient cluster) {
+    private static List<PoolResource> fetchPools(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
                 .map(view -> PoolResource.of(view.toResource()))
                 .toList();
     }
 
-    private static Map<Endpoint, List<AbsentMember>> absent(ClusterClient cluster) {
+    private static Map<Endpoint, List<AbsentMember>> fetchAbsentMembers(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.POOL.word())).stream()
                 .collect(
                         Collectors.toMap(
@@ -139,7 +139,7 @@ final class PoolCommand extends ApiCommand {
                                 view -> AbsentMember.of(view.toResource())));
     }
 
-    private static Absent shown(AbsentMember member, List<StatusView.Need> needs) {
+    private static Absent toView(AbsentMember member, List<StatusView.Need> needs) {
         return new Absent(
                 member.node(),
                 Moment.of(TimeUnit.SECONDS.toMicros(member.since().getEpochSecond())),
@@ -160,12 +160,12 @@ final class PoolCommand extends ApiCommand {
         var open = new Requests.JobFilter(null, JobView.State.OPEN, Integer.MAX_VALUE);
         return cluster.read(api -> api.jobs(open)).reversed().stream()
                 .filter(job -> job.jobKind().writesBackup())
-                .limit(MOST_NAMED)
+                .limit(MAX_BACKUPS_LISTED)
                 .map(job -> new OpenBackup(job.id(), job.clientName(), job.started()))
                 .toList();
     }
 
-    private static List<DeviceResource> devices(ClusterClient cluster) {
+    private static List<DeviceResource> fetchDevices(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.DEVICE.word())).stream()
                 .map(view -> DeviceResource.of(view.toResource()))
                 .toList();
@@ -189,12 +189,12 @@ final class PoolCommand extends ApiCommand {
             }
         }
         Set<String> evicted =
-                absent(cluster).values().stream()
+                fetchAbsentMembers(cluster).values().stream()
                         .flatMap(List::stream)
                         .filter(AbsentMember::isEvicted)
                         .map(AbsentMember::node)
                         .collect(Collectors.toSet());
-        return devices(cluster).stream()
+        return fetchDevices(cluster).stream()
                 .allMatch(device ->
                         served.containsAll(
                                 device.storages().stream()
@@ -202,7 +202,8 @@ final class PoolCommand extends ApiCommand {
                                         .collect(
                                                 Collectors.groupingBy(
                                                         node ->
-                                                                NodeCommand.named(status, node)
+                                                                NodeCommand.requireMember(
+                                                                                status, node)
                                                                         .site(),
                                                         Collectors.toSet()))
                                         .values()));
@@ -212,7 +213,7 @@ final class PoolCommand extends ApiCommand {
         return Endpoint.parse(endpoint).host();
     }
 
-    static Shown shown(
+    static Shown toView(
             PoolResource pool,
             List<StatusView.Store> stores,
             List<OpenBackup> open,
@@ -252,13 +253,13 @@ final class PoolCommand extends ApiCommand {
                 absent);
     }
 
-    private static String text(StatusView.Task task) {
+    private static String format(StatusView.Task task) {
         return task.total() > 0
                 ? task.kind() + " " + (int) Math.min(100, 100.0 * task.done() / task.total()) + " %"
                 : task.kind();
     }
 
-    static String text(List<Shown> pools) {
+    static String format(List<Shown> pools) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         "POOL", "STATE", "NODE", "SITE", "IS", ">SHARE", ">HOLDS", ">FREE", "GRID",
@@ -276,7 +277,7 @@ final class PoolCommand extends ApiCommand {
                         member.reachable() ? CliFormat.bytes(member.freeBytes()) : "-",
                         member.inGrid() ? "in" : pool.members().size() > 1 ? "out" : "-",
                         member.tasks().stream()
-                                .map(PoolCommand::text)
+                                .map(PoolCommand::format)
                                 .collect(Collectors.joining(", ")));
             }
         }
@@ -306,27 +307,29 @@ final class PoolCommand extends ApiCommand {
     }
 
     /** Adds the {@link #INHERITED_FIELDS} that a new device's options omit. */
-    static Map<String, String> completed(Map<String, String> given, ClusterClient cluster) {
-        if (given.keySet().containsAll(INHERITED)) {
-            return given;
+    static Map<String, String> withInheritedFields(
+            Map<String, String> fields, ClusterClient cluster) {
+        if (fields.keySet().containsAll(INHERITED_FIELDS)) {
+            return fields;
         }
         Set<String> hosts = new HashSet<>();
-        if (given.containsKey("storages")) {
+        if (fields.containsKey("storages")) {
             StatusView status = cluster.read(api -> api.status());
-            for (String node : given.get("storages").split(",", -1)) {
-                hosts.add(host(NodeCommand.named(status, node.strip()).address()));
+            for (String node : fields.get("storages").split(",", -1)) {
+                hosts.add(host(NodeCommand.requireMember(status, node.strip()).address()));
             }
         }
         DeviceResource served =
-                devices(cluster).stream()
-                        .filter(device -> hosts.contains(cluster.current(device.storage()).host()))
+                fetchDevices(cluster).stream()
+                        .filter(device ->
+                                hosts.contains(cluster.currentAddress(device.storage()).host()))
                         .findFirst()
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,
                                         "A device needs --ip, --storage and --location, or --storages of which one serves a device already.",
                                         "See: holdfast device add --help"));
-        Map<String, String> all = new LinkedHashMap<>(given);
+        Map<String, String> all = new LinkedHashMap<>(fields);
         all.putIfAbsent("ip", served.ip());
         all.putIfAbsent("storage", served.storage().toString());
         all.putIfAbsent("location", served.location());

@@ -43,8 +43,8 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast portal --config /srv/holdfast-portal/portal.yml"})
 final class PortalCommand implements Callable<Integer> {
-    private static final String ADDRESS = "address";
-    private static final String UNTIL = "until";
+    private static final String ADDRESS_KEY = "address";
+    private static final String EXPIRY_KEY = "until";
 
     @Option(
             names = "--config",
@@ -74,23 +74,23 @@ final class PortalCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    private static List<ResourceView> all(ClusterClient cluster) {
+    private static List<ResourceView> fetchPortals(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.PORTAL.word()));
     }
 
-    private static String address(ResourceView portal) {
-        return "https://" + portal.info().get(ADDRESS);
+    private static String urlOf(ResourceView portal) {
+        return "https://" + portal.info().get(ADDRESS_KEY);
     }
 
-    static List<String> addresses(ClusterClient cluster) {
-        return all(cluster).stream().map(PortalCommand::address).toList();
+    static List<String> urls(ClusterClient cluster) {
+        return fetchPortals(cluster).stream().map(PortalCommand::urlOf).toList();
     }
 
     /** Returns the URL given to data owners: that of the first portal by name. */
-    static String address(ClusterClient cluster) {
-        return all(cluster).stream()
+    static String defaultUrl(ClusterClient cluster) {
+        return fetchPortals(cluster).stream()
                 .findFirst()
-                .map(PortalCommand::address)
+                .map(PortalCommand::urlOf)
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
@@ -135,7 +135,7 @@ final class PortalCommand implements Callable<Integer> {
                         "Renew an existing portal's certificate: replace its identity folder with the new one, then restart it.")
         private boolean renew;
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
@@ -152,7 +152,9 @@ final class PortalCommand implements Callable<Integer> {
                         "Give the portal a name or an address of its own.");
             }
             Optional<ResourceView> old =
-                    all(cluster).stream().filter(portal -> portal.name().equals(name)).findFirst();
+                    fetchPortals(cluster).stream()
+                            .filter(portal -> portal.name().equals(name))
+                            .findFirst();
             if (old.isEmpty() && renew) {
                 throw new CliException(
                         ExitCode.FAILED,
@@ -172,11 +174,12 @@ final class PortalCommand implements Callable<Integer> {
                         "Name a new one with --folder.");
             }
             MemberCredentials own =
-                    members.open(cluster)
+                    caOptions
+                            .open(cluster)
                             .enrol(
                                     PeerIdentity.PORTAL,
                                     name,
-                                    RevokeSupport.known(cluster)
+                                    RevokeSupport.fetchRevocations(cluster)
                                             .begin(
                                                     PeerIdentity.PORTAL + "/" + name,
                                                     InstantSource.system()
@@ -186,9 +189,9 @@ final class PortalCommand implements Callable<Integer> {
                                     List.of(at.host()));
             Map<String, String> info =
                     Map.of(
-                            ADDRESS,
+                            ADDRESS_KEY,
                             at.toString(),
-                            UNTIL,
+                            EXPIRY_KEY,
                             own.chain().getFirst().getNotAfter().toInstant().toString());
             ResourceView listed =
                     new ResourceView(
@@ -206,20 +209,20 @@ final class PortalCommand implements Callable<Integer> {
             Path file = home.resolve("portal.yml");
             own.save(home.resolve("identity"));
             DurableFile.write(file, PortalConfig.print(at, nodes).getBytes(StandardCharsets.UTF_8));
-            output.saved(
+            output.printSaved(
                     saved.with(
                             new TreeMap<>(
                                     Map.of(
                                             "portal",
                                             name,
-                                            ADDRESS,
-                                            address(listed),
+                                            ADDRESS_KEY,
+                                            urlOf(listed),
                                             "config",
                                             file.toString()))),
                     "Portal "
                             + name
                             + " is created, for "
-                            + address(listed)
+                            + urlOf(listed)
                             + (renew
                                     ? ". Replace its old identity with " + home.resolve("identity")
                                     : ". Copy its folder to that host")
@@ -238,9 +241,9 @@ final class PortalCommand implements Callable<Integer> {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> all = all(cluster);
+            List<ResourceView> all = fetchPortals(cluster);
             CliFormat.Table table = new CliFormat.Table("PORTAL", "ADDRESS", "CERTIFICATE UNTIL");
-            all.forEach(p -> table.row(p.name(), address(p), p.info().getOrDefault(UNTIL, "-")));
+            all.forEach(p -> table.row(p.name(), urlOf(p), p.info().getOrDefault(EXPIRY_KEY, "-")));
             output.result(all, all.isEmpty() ? "None yet." : table.toString());
             return ExitCode.DONE;
         }
@@ -263,7 +266,7 @@ final class PortalCommand implements Callable<Integer> {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             ResourceView portal =
-                    all(cluster).stream()
+                    fetchPortals(cluster).stream()
                             .filter(p -> p.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
@@ -280,7 +283,7 @@ final class PortalCommand implements Callable<Integer> {
                             cluster,
                             List.of(PeerIdentity.PORTAL + "/" + name),
                             confirmation.reason());
-            output.saved(
+            output.printSaved(
                     cluster.write(api -> api.deleteResource(portal.id())),
                     "Portal "
                             + name

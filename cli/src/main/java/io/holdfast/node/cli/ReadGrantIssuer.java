@@ -22,7 +22,7 @@ final class ReadGrantIssuer {
      * @param passphraseFile null to prompt
      * @return null if the backup is the reader's own and needs no grant
      */
-    static @Nullable String make(
+    static @Nullable String issue(
             ClusterClient cluster,
             UUID piece,
             String reader,
@@ -34,7 +34,8 @@ final class ReadGrantIssuer {
         if (needed.isPresent()
                 && ClientCommand.isRevoked(
                         cluster,
-                        ClientCommand.named(cluster, Resource.Type.CLIENT, reader).toResource())) {
+                        ClientCommand.requireResource(cluster, Resource.Type.CLIENT, reader)
+                                .toResource())) {
             throw new CliException(
                     ExitCode.REFUSED,
                     "Client " + reader + " is revoked, and gets no key to another's backup.",

@@ -38,7 +38,7 @@ final class ReadmitCommand extends ApiCommand {
             required = true,
             paramLabel = "FILE",
             description = "The node's node.yml.")
-    private Path file = Path.of("");
+    private Path configFile = Path.of("");
 
     @Option(
             names = "--lost",
@@ -48,32 +48,32 @@ final class ReadmitCommand extends ApiCommand {
                         + " repeated.",
                 "Never start one that you named here with a disk that came back: readmit it."
             })
-    private Set<String> lost = new TreeSet<>();
+    private Set<String> lostNodes = new TreeSet<>();
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws Exception {
-        NodeConfig config = NodeConfig.load(file);
+        NodeConfig config = NodeConfig.load(configFile);
         Optional<String> damage = NodeReadmission.damage(config);
         if (damage.isEmpty()) {
-            throw refused(
+            throw refusal(
                     config,
                     "its voting state is intact",
-                    "Start it: holdfast server --config " + file + ".");
+                    "Start it: holdfast server --config " + configFile + ".");
         }
-        List<ClusterClient.NodeHealth> seen = cluster.healthOfAll(cluster.context().nodes());
-        checkSite(config, seen);
+        List<ClusterClient.NodeHealth> nodes = cluster.healthOfAll(cluster.context().nodes());
+        checkSitePeers(config, nodes);
         ClusterClient.NodeHealth leader =
-                seen.stream()
+                nodes.stream()
                         .filter(ClusterClient.NodeHealth::writable)
                         .findFirst()
                         .orElseThrow(() ->
-                                refused(
+                                refusal(
                                         config,
                                         "no node leads an active site",
                                         "Make a site active first; see: holdfast status."));
         StatusView status = leader.api().status();
         Epoch promise =
-                seen.stream()
+                nodes.stream()
                         .map(ClusterClient.NodeHealth::health)
                         .filter(Objects::nonNull)
                         .map(HealthView::epoch)
@@ -92,7 +92,7 @@ final class ReadmitCommand extends ApiCommand {
         result.put("promise", done.promise().toString());
         result.put("newMember", done.newMember());
         result.put("setAside", done.setAside().stream().map(Path::toString).toList());
-        result.put("lost", List.copyOf(lost));
+        result.put("lost", List.copyOf(lostNodes));
         output.result(
                 result,
                 "Node "
@@ -102,12 +102,12 @@ final class ReadmitCommand extends ApiCommand {
                         + ".\nSet aside: "
                         + String.join(", ", done.setAside().stream().map(Path::toString).toList())
                         + "\nNow start it: holdfast server --config "
-                        + file
+                        + configFile
                         + "\n"
-                        + (lost.isEmpty()
+                        + (lostNodes.isEmpty()
                                 ? ""
                                 : "Then readmit "
-                                        + String.join(", ", lost)
+                                        + String.join(", ", lostNodes)
                                         + " before it is started.\n"));
         return ExitCode.DONE;
     }
@@ -116,24 +116,24 @@ final class ReadmitCommand extends ApiCommand {
      * Requires every other node of the site to answer or be declared lost, since one may hold this node's promise for a newer
      * epoch.
      */
-    private void checkSite(NodeConfig config, List<ClusterClient.NodeHealth> seen) {
-        Set<String> unknown = new TreeSet<>(lost);
-        for (ClusterClient.NodeHealth one : seen) {
+    private void checkSitePeers(NodeConfig config, List<ClusterClient.NodeHealth> nodes) {
+        Set<String> unknown = new TreeSet<>(lostNodes);
+        for (ClusterClient.NodeHealth one : nodes) {
             String id = one.node().id();
             if (id.equals(config.node())) {
                 if (one.answered()) {
-                    throw refused(config, "it is running", "Stop it first.");
+                    throw refusal(config, "it is running", "Stop it first.");
                 }
             } else if (one.node().site() == config.site()) {
                 unknown.remove(id);
-                if (one.answered() && lost.contains(id)) {
-                    throw refused(
+                if (one.answered() && lostNodes.contains(id)) {
+                    throw refusal(
                             config,
                             "node " + id + " answers, and --lost says that its disk is lost",
                             "Omit --lost " + id + ".");
                 }
-                if (!one.answered() && !lost.contains(id)) {
-                    throw refused(
+                if (!one.answered() && !lostNodes.contains(id)) {
+                    throw refusal(
                             config,
                             "node "
                                     + id
@@ -158,7 +158,7 @@ final class ReadmitCommand extends ApiCommand {
         }
     }
 
-    private static CliException refused(NodeConfig config, String why, String next) {
+    private static CliException refusal(NodeConfig config, String why, String next) {
         return new CliException(
                 ExitCode.REFUSED,
                 "Node " + config.node() + " is not readmitted: " + why + ".",

@@ -33,7 +33,7 @@ final class ReconcileCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         ReconcileView view = cluster.read(api -> api.reconcileReport());
-        output.result(view, FailoverPrinter.show(view));
+        output.result(view, FailoverPrinter.format(view));
         return ExitCode.DONE;
     }
 
@@ -70,7 +70,8 @@ final class ReconcileCommand extends ApiCommand {
                         "Give an ITEM, or --additive.",
                         "See the items with: holdfast reconcile");
             }
-            List<ReconcileView.Setting> wanted = wanted(cluster.read(api -> api.reconcileReport()));
+            List<ReconcileView.Setting> wanted =
+                    selectSettings(cluster.read(api -> api.reconcileReport()));
             List<Saved<ReconcileView.Setting>> done = new ArrayList<>();
             for (ReconcileView.Setting setting : wanted) {
                 long version = setting.ours() == null ? 0 : setting.ours().version();
@@ -89,13 +90,13 @@ final class ReconcileCommand extends ApiCommand {
             List<ReconcileView.Setting> settings = done.stream().map(Saved::result).toList();
             // The last write follows the others in the log, so its protection level covers them
             // all.
-            output.saved(
+            output.printSaved(
                     done.getLast().with(settings),
-                    "Applied:\n" + FailoverPrinter.settings(settings));
+                    "Applied:\n" + FailoverPrinter.formatSettings(settings));
             return ExitCode.DONE;
         }
 
-        private List<ReconcileView.Setting> wanted(ReconcileView report) {
+        private List<ReconcileView.Setting> selectSettings(ReconcileView report) {
             List<ReconcileView.Setting> found =
                     report.settings().stream()
                             .filter(s ->
@@ -140,7 +141,7 @@ final class ReconcileCommand extends ApiCommand {
                 output.result(before, "No report needs signing.");
                 return ExitCode.DONE;
             }
-            output.note(FailoverPrinter.show(before));
+            output.note(FailoverPrinter.format(before));
             if (!dropsRevocations) {
                 before.requireRevocationsApplied(); // fail before prompting; the leader checks too
             }
@@ -155,7 +156,8 @@ final class ReconcileCommand extends ApiCommand {
                                             cluster.context().operator(),
                                             confirmation.reason(),
                                             dropsRevocations ? true : null)));
-            output.saved(after, "Signed. You can now fail back: holdfast switchover --to SITE");
+            output.printSaved(
+                    after, "Signed. You can now fail back: holdfast switchover --to SITE");
             return ExitCode.DONE;
         }
     }

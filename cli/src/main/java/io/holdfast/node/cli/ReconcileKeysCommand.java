@@ -30,31 +30,31 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example: holdfast reconcile keys"})
 final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
-    private static final String OPTION = "--returned-passphrase-file";
+    private static final String RETURNED_PASSPHRASE_OPTION = "--returned-passphrase-file";
 
     @Option(
-            names = OPTION,
+            names = RETURNED_PASSPHRASE_OPTION,
             paramLabel = "FILE",
             description =
                     "First line: the passphrase that the returned site had last. Default: ask.")
-    private @Nullable Path returnedFile;
+    private @Nullable Path returnedPassphraseFile;
 
     @Override
     void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
             throws IOException {
-        List<ResourceView> ours = KeyCommand.all(cluster);
-        List<ResourceView> theirs =
+        List<ResourceView> currentKeys = KeyCommand.fetchKeys(cluster);
+        List<ResourceView> returnedKeys =
                 cluster.read(api -> api.reconcileReport()).settings().stream()
                         .filter(setting -> setting.type().equals(Resource.Type.DOMAIN_KEY.word()))
                         .flatMap(setting -> Optional.ofNullable(setting.theirs()).stream())
                         .toList();
         Set<UUID> known =
-                KeyCommand.keys(ours).stream()
+                KeyCommand.toDomainKeys(currentKeys).stream()
                         .map(DomainKeyResource::domain)
                         .collect(Collectors.toSet());
-        List<Resource> existing = ours.stream().map(ResourceView::toResource).toList();
+        List<Resource> existing = currentKeys.stream().map(ResourceView::toResource).toList();
         List<Resource> missing =
-                theirs.stream()
+                returnedKeys.stream()
                         .map(ResourceView::toResource)
                         .filter(key -> !known.contains(DomainKeyResource.of(key).domain()))
                         .map(key -> ReturnedDomainKeys.copy(key, existing))
@@ -66,9 +66,13 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
         List<ResourceView> resealed = new ArrayList<>();
         char[] passphrase =
                 PassphraseReader.read(
-                        returnedFile, false, "Passphrase of the returned site: ", OPTION);
+                        returnedPassphraseFile,
+                        false,
+                        "Passphrase of the returned site: ",
+                        RETURNED_PASSPHRASE_OPTION);
         try {
-            DomainKeyOpener returned = DomainKeyOpener.of(KeyCommand.keys(theirs), passphrase);
+            DomainKeyOpener returned =
+                    DomainKeyOpener.of(KeyCommand.toDomainKeys(returnedKeys), passphrase);
             for (Resource copy : missing) {
                 DomainKeyResource key = DomainKeyResource.of(copy);
                 resealed.add(
@@ -86,7 +90,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
             Arrays.fill(passphrase, '\0');
         }
         List<String> names = missing.stream().map(Resource::name).toList();
-        output.saved(
+        output.printSaved(
                 cluster.write(api -> api.change(new Requests.Changes(resealed, List.of())))
                         .with(names),
                 "Added: "

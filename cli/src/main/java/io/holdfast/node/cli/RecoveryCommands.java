@@ -41,8 +41,8 @@ final class RecoveryCommands {
     private RecoveryCommands() {}
 
     /** Returns {@code --host} in canonical form, after checking that it can refer to this machine. */
-    private static String ownHost(String given) {
-        InitCommand.requireHosts("--host", List.of(given), "");
+    private static String requireLocalHost(String given) {
+        InitCommand.requireNoPorts("--host", List.of(given), "");
         Endpoint named = Endpoint.ofHost(given);
         InetSocketAddress at = new InetSocketAddress(named.host(), 0);
         // A name may resolve to the external address of a NAT.
@@ -69,22 +69,22 @@ final class RecoveryCommands {
             CommandOutput output =
                     new CommandOutput(
                             spec.commandLine().getOut(), spec.commandLine().getErr(), json);
-            RecoveryReport findings;
+            RecoveryReport report;
             try (CommandOutput.Progress progress = output.progress()) {
-                findings = new RecoveryReport(progress::show);
+                report = new RecoveryReport(progress::show);
                 run(
                         ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(),
-                        findings,
+                        report,
                         output);
             }
-            findings.print(output);
-            return findings.isClean() ? ExitCode.DONE : withProblems();
+            report.print(output);
+            return report.isClean() ? ExitCode.DONE : exitCodeOnProblems();
         }
 
-        abstract void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        abstract void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception;
 
-        int withProblems() {
+        int exitCodeOnProblems() {
             return ExitCode.INCOMPLETE;
         }
     }
@@ -96,7 +96,7 @@ final class RecoveryCommands {
                 paramLabel = "FILE",
                 description =
                         "A copy of mbr.json, of any node; it may be old, but not older than the last key rotation. Default: the one in the store.")
-        private @Nullable Path file;
+        private @Nullable Path mbrFile;
 
         @Option(
                 names = "--passphrase-file",
@@ -111,13 +111,13 @@ final class RecoveryCommands {
             }
             Path from;
             String text;
-            if (file != null) {
-                UnlockedMbr.requireKeys(file);
-                from = file;
-                text = TextFiles.decode(InputFiles.read(file));
+            if (mbrFile != null) {
+                UnlockedMbr.requireKeys(mbrFile);
+                from = mbrFile;
+                text = TextFiles.decode(InputFiles.read(mbrFile));
             } else if (store != null) {
                 from = StoreKeysFile.copies(store).getFirst();
-                text = inStore(store);
+                text = readMbrFromStore(store);
             } else {
                 throw new CliException(
                         ExitCode.USAGE,
@@ -143,7 +143,7 @@ final class RecoveryCommands {
             }
         }
 
-        private static String inStore(Path store) {
+        private static String readMbrFromStore(Path store) {
             StringJoiner why = new StringJoiner(" ").add("The store " + store + " carries no MBR.");
             return StoreKeysFile.read(store, why::add)
                     .map(StoreKeysFile::mbr)
@@ -172,7 +172,7 @@ final class RecoveryCommands {
                 "         holdfast recover --mbr /mnt/usb/mbr.json --node l1 --host backup7.acme.example"
             })
     static final class Recover extends Offline {
-        @Mixin private MbrOptions safe = new MbrOptions();
+        @Mixin private MbrOptions mbrOptions = new MbrOptions();
 
         @Option(
                 names = "--dir",
@@ -214,7 +214,7 @@ final class RecoveryCommands {
                 paramLabel = "NODE",
                 description =
                         "Another node of this site that is permanently lost; may be repeated.")
-        private Set<String> lost = new TreeSet<>();
+        private Set<String> lostNodes = new TreeSet<>();
 
         @Option(
                 names = "--above",
@@ -222,32 +222,32 @@ final class RecoveryCommands {
                 description =
                         "Continue above this epoch (failover counter). Needed if"
                                 + " the store is a copy from before an earlier recovery.")
-        private @Nullable String above;
+        private @Nullable String aboveEpoch;
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
-            RecoveryRunner.Request wish =
+            RecoveryRunner.Request request =
                     new RecoveryRunner.Request(
                             folder.toAbsolutePath().normalize(),
                             Optional.ofNullable(store),
                             Optional.ofNullable(node),
                             operator,
                             confirmation.reason(),
-                            lost,
-                            Optional.ofNullable(above).map(Epoch::parse),
-                            Optional.ofNullable(host).map(RecoveryCommands::ownHost));
-            try (UnlockedMbr mbr = safe.open(store)) {
+                            lostNodes,
+                            Optional.ofNullable(aboveEpoch).map(Epoch::parse),
+                            Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost));
+            try (UnlockedMbr mbr = mbrOptions.open(store)) {
                 runner.recover(
                         mbr,
-                        wish,
+                        request,
                         what -> {
-                            findings.progress("");
+                            report.progress("");
                             confirmation.require(mbr.mbr().name(), what, output);
                         },
-                        findings);
+                        report);
             }
         }
     }
@@ -284,7 +284,7 @@ final class RecoveryCommands {
                 names = "--config",
                 paramLabel = "FILE",
                 description = "The node's node.yml, if it is not below --dir.")
-        private @Nullable Path file;
+        private @Nullable Path configFile;
 
         @Option(
                 names = "--passphrase-file",
@@ -293,12 +293,12 @@ final class RecoveryCommands {
         private @Nullable Path passphraseFile;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
-            String to = ownHost(host);
+            String to = requireLocalHost(host);
             Path yaml =
-                    file != null
-                            ? file
+                    configFile != null
+                            ? configFile
                             : ClusterFolderLayout.node(folder, node).resolve("node.yml");
             UnreadableFileExplainer.requireReadable(yaml);
             NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
@@ -311,7 +311,7 @@ final class RecoveryCommands {
             UnlockedMbr.requireKeys(config.mbr());
             String text = TextFiles.decode(InputFiles.read(config.mbr()));
             try (UnlockedMbr mbr = MbrOptions.unlock(text, config.mbr(), passphraseFile)) {
-                runner.moveNode(mbr, config, to, findings);
+                runner.moveNode(mbr, config, to, report);
             }
         }
     }
@@ -331,7 +331,7 @@ final class RecoveryCommands {
                 "Example: holdfast verify-mbr --mbr /mnt/usb/mbr.json --store /srv/holdfast/nodes/l1/data/store"
             })
     static final class VerifyMbr extends Offline {
-        @Mixin private MbrOptions safe = new MbrOptions();
+        @Mixin private MbrOptions mbrOptions = new MbrOptions();
 
         @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
         private @Nullable Path store;
@@ -342,22 +342,22 @@ final class RecoveryCommands {
                 defaultValue = "1",
                 description =
                         "How many of its newest backups are read in full. Default: ${DEFAULT-VALUE}.")
-        private int pieces;
+        private int sampleCount;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
-            if (pieces < 0) {
+            if (sampleCount < 0) {
                 throw new CliException(
-                        ExitCode.USAGE, "--pieces is " + pieces + ".", "Give 0 or more.");
+                        ExitCode.USAGE, "--pieces is " + sampleCount + ".", "Give 0 or more.");
             }
-            try (UnlockedMbr mbr = safe.open(store)) {
-                runner.verify(mbr, Optional.ofNullable(store), pieces, findings);
+            try (UnlockedMbr mbr = mbrOptions.open(store)) {
+                runner.verify(mbr, Optional.ofNullable(store), sampleCount, report);
             }
         }
 
         @Override
-        int withProblems() {
+        int exitCodeOnProblems() {
             return ExitCode.FAILED;
         }
     }
@@ -380,7 +380,7 @@ final class RecoveryCommands {
                 required = true,
                 paramLabel = "FILE",
                 description = "The node.yml of the node that serves the catalog.")
-        private Path file = Path.of("");
+        private Path configFile = Path.of("");
 
         @Option(
                 names = "--store",
@@ -391,15 +391,15 @@ final class RecoveryCommands {
         @Option(
                 names = "--anew",
                 description = "Set the SQLite database aside first: for one that is damaged.")
-        private boolean anew;
+        private boolean recreate;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
-            NodeConfig node = NodeConfig.load(file);
+            NodeConfig node = NodeConfig.load(configFile);
             Path folder = store == null ? new NodeStoreBinding(node).folder() : store;
             LegacyStoreDetector.refuse(folder);
-            runner.rebuildCatalog(node, folder, anew, findings);
+            runner.rebuildCatalog(node, folder, recreate, report);
         }
     }
 
@@ -422,14 +422,14 @@ final class RecoveryCommands {
                 required = true,
                 paramLabel = "FILE",
                 description = "The node.yml of the node that serves the catalog.")
-        private Path file = Path.of("");
+        private Path configFile = Path.of("");
 
         @Option(
                 names = "--to",
                 required = true,
                 paramLabel = "DATABASE",
                 description = "sqlite, or jdbc:mariadb://HOST:PORT/DATABASE of an empty database.")
-        private String to = "";
+        private String targetDatabase = "";
 
         @Option(
                 names = "--user",
@@ -445,20 +445,24 @@ final class RecoveryCommands {
         private @Nullable Path passwordFile;
 
         @Override
-        void run(RecoveryRunner runner, RecoveryReport findings, CommandOutput output)
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
                 throws Exception {
             Optional<NodeConfig.MariaDb> mariaDb =
                     Optional.ofNullable(passwordFile)
                             .map(password ->
                                     new NodeConfig.MariaDb(
-                                            to, user, password.toAbsolutePath().normalize()));
-            if (mariaDb.isPresent() ? !to.startsWith("jdbc:mariadb://") : !to.equals("sqlite")) {
+                                            targetDatabase,
+                                            user,
+                                            password.toAbsolutePath().normalize()));
+            if (mariaDb.isPresent()
+                    ? !targetDatabase.startsWith("jdbc:mariadb://")
+                    : !targetDatabase.equals("sqlite")) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "--to takes sqlite alone, or jdbc:mariadb://HOST:PORT/DATABASE with --password-file.",
                         "See: holdfast catalog move --help");
             }
-            runner.moveCatalog(NodeConfig.load(file), mariaDb, findings);
+            runner.moveCatalog(NodeConfig.load(configFile), mariaDb, report);
         }
     }
 }

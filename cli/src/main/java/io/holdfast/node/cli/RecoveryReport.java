@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 
 /** The actions and findings of a {@link RecoveryRunner} command, for people and for programs. Not thread-safe. */
 public final class RecoveryReport {
-    private static final int MAX_NAMED = 100;
-    private static final int MAX_CHARS = 1_000;
+    private static final int MAX_PROBLEMS_LISTED = 100;
+    private static final int MAX_PROBLEM_CHARS = 1_000;
 
     private final Consumer<String> progress;
-    private final Map<String, Object> facts = new LinkedHashMap<>();
+    private final Map<String, Object> jsonFields = new LinkedHashMap<>();
     private final List<String> lines = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
-    private final List<String> next = new ArrayList<>();
+    private final List<String> nextSteps = new ArrayList<>();
     private long problemCount;
 
     RecoveryReport(Consumer<String> progress) {
@@ -30,15 +30,15 @@ public final class RecoveryReport {
     }
 
     /** Adds a result, as a line for text output and as fields for JSON output. */
-    public void say(String line, Map<String, ?> fields) {
+    public void addResult(String line, Map<String, ?> fields) {
         lines.add(line);
-        facts.putAll(new TreeMap<>(fields));
+        jsonFields.putAll(new TreeMap<>(fields));
     }
 
     /** Adds a problem. All are counted, and the first hundred are listed, sanitized because they may contain text from a client. */
-    public void problem(String what) {
-        if (problemCount++ < MAX_NAMED) {
-            problems.add(LogSanitizer.of(what, MAX_CHARS));
+    public void addProblem(String message) {
+        if (problemCount++ < MAX_PROBLEMS_LISTED) {
+            problems.add(LogSanitizer.of(message, MAX_PROBLEM_CHARS));
         }
     }
 
@@ -47,21 +47,21 @@ public final class RecoveryReport {
         return problemCount == 0;
     }
 
-    public void next(String step) {
-        next.add(step);
+    public void addNextStep(String step) {
+        nextSteps.add(step);
     }
 
     void print(CommandOutput output) {
-        Map<String, Object> value = new LinkedHashMap<>(facts);
+        Map<String, Object> value = new LinkedHashMap<>(jsonFields);
         value.put("problemCount", problemCount);
         value.put("problems", problems);
-        value.put("next", next);
+        value.put("next", nextSteps);
         List<String> text = new ArrayList<>(lines);
         problems.forEach(problem -> text.add("! " + problem));
-        if (problemCount > MAX_NAMED) {
-            text.add("! and " + CliFormat.count(problemCount - MAX_NAMED) + " more");
+        if (problemCount > MAX_PROBLEMS_LISTED) {
+            text.add("! and " + CliFormat.count(problemCount - MAX_PROBLEMS_LISTED) + " more");
         }
-        next.forEach(step -> text.add("Next: " + step));
+        nextSteps.forEach(step -> text.add("Next: " + step));
         output.result(value, String.join("\n", text));
     }
 }

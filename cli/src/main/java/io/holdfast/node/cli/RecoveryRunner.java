@@ -38,8 +38,8 @@ public interface RecoveryRunner {
             Optional<String> node,
             String operator,
             String reason,
-            Set<String> lost,
-            Optional<Epoch> above,
+            Set<String> lostNodes,
+            Optional<Epoch> aboveEpoch,
             Optional<String> host) {}
 
     /**
@@ -47,11 +47,11 @@ public interface RecoveryRunner {
      *
      * @param confirm called with a description of an irreversible step before it runs; throws to abort
      */
-    void recover(UnlockedMbr mbr, Request wish, Consumer<String> confirm, RecoveryReport findings)
+    void recover(UnlockedMbr mbr, Request request, Consumer<String> confirm, RecoveryReport report)
             throws IOException, ConfigException, InterruptedException;
 
     /** Moves a stopped node, whose folder is on this machine, to another host. Can be repeated. */
-    void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport findings)
+    void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport report)
             throws IOException, ConfigException;
 
     /**
@@ -60,7 +60,7 @@ public interface RecoveryRunner {
      * @param store the store to recover from; empty to use the running nodes
      * @param samples how many of that store's backups to read in full
      */
-    void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
+    void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport report)
             throws IOException, InterruptedException;
 
     /**
@@ -69,13 +69,13 @@ public interface RecoveryRunner {
      * @param warnings receives a message for each unreadable copy
      */
     default List<DomainKeyResource> domainKeys(
-            UnlockedMbr mbr, Path store, Consumer<String> unread) {
+            UnlockedMbr mbr, Path store, Consumer<String> warnings) {
         return List.of();
     }
 
     /** Returns a lookup of backup facts in the newest cluster state in these stores; empty if none is readable. */
     default Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
-            UnlockedMbr mbr, List<Path> stores, Consumer<String> unread) {
+            UnlockedMbr mbr, List<Path> stores, Consumer<String> warnings) {
         return Optional.empty();
     }
 
@@ -87,10 +87,10 @@ public interface RecoveryRunner {
      *
      * @param recreate whether to set the embedded database aside first
      */
-    void rebuildCatalog(NodeConfig node, Path store, boolean anew, RecoveryReport findings)
+    void rebuildCatalog(NodeConfig node, Path store, boolean recreate, RecoveryReport report)
             throws IOException;
 
     /** Moves a stopped node's catalog to MariaDB or, if {@code to} is empty, to the embedded database. */
-    void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport findings)
+    void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport report)
             throws IOException, ConfigException;
 }

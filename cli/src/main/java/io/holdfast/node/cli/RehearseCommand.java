@@ -58,28 +58,28 @@ final class RehearseCommand extends ApiCommand {
             paramLabel = "N",
             defaultValue = "3",
             description = "How many protected backups are sampled. Default: ${DEFAULT-VALUE}.")
-    private int pieces;
+    private int sampleCount;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        Requests.Rehearsal request = new Requests.Rehearsal(pieces, JobCommandSupport.newId());
+        Requests.Rehearsal request = new Requests.Rehearsal(sampleCount, JobCommandSupport.newId());
         output.note("Rehearsing at the passive site; this may take minutes ...");
         RehearsalView view = cluster.write(api -> api.rehearse(request));
         output.result(view, RehearsalText.of(view));
         return view.verdict() == RehearsalView.Verdict.FAILED ? ExitCode.FAILED : ExitCode.DONE;
     }
 
-    private static List<ResourceView> reports(ClusterClient cluster) {
+    private static List<ResourceView> fetchReports(ClusterClient cluster) {
         return cluster.read(api -> api.resources(Resource.Type.REHEARSAL.word())).stream()
                 .sorted(Comparator.comparing(ResourceView::name).reversed())
                 .toList();
     }
 
-    private static RehearsalResource report(ResourceView view) {
+    private static RehearsalResource toReport(ResourceView view) {
         return RehearsalResource.of(view.toResource());
     }
 
-    private static JsonNode json(RehearsalResource report) {
+    private static JsonNode toJson(RehearsalResource report) {
         try {
             return ApiJson.read(report.report(), new TypeReference<JsonNode>() {});
         } catch (JsonProcessingException e) {
@@ -98,11 +98,11 @@ final class RehearseCommand extends ApiCommand {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            List<ResourceView> all = reports(cluster);
+            List<ResourceView> all = fetchReports(cluster);
             CliFormat.Table table = new CliFormat.Table("REPORT", "VERDICT", "WHEN AND WHERE");
-            all.forEach(r -> table.row(r.id().toString(), report(r).verdict(), r.name()));
+            all.forEach(r -> table.row(r.id().toString(), toReport(r).verdict(), r.name()));
             output.result(
-                    all.stream().map(r -> json(report(r))).toList(),
+                    all.stream().map(r -> toJson(toReport(r))).toList(),
                     table.isEmpty()
                             ? "No rehearsal yet. Run one: holdfast rehearse"
                             : table.toString());
@@ -117,26 +117,26 @@ final class RehearseCommand extends ApiCommand {
             footer = {"", "Example: holdfast rehearse show 0192..."})
     static final class Show extends ApiCommand {
         @Parameters(index = "0", paramLabel = "ID", description = "The report.")
-        private ShortId typed = new ShortId("");
+        private ShortId reportId = new ShortId("");
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             UUID id =
-                    typed.among(
+                    reportId.resolve(
                             "report",
                             "holdfast rehearse list",
-                            () -> reports(cluster).stream().map(r -> r.id()));
+                            () -> fetchReports(cluster).stream().map(r -> r.id()));
             RehearsalResource report =
-                    reports(cluster).stream()
+                    fetchReports(cluster).stream()
                             .filter(r -> r.id().equals(id))
                             .findFirst()
-                            .map(RehearseCommand::report)
+                            .map(RehearseCommand::toReport)
                             .orElseThrow(() ->
                                     new CliException(
                                             ExitCode.FAILED,
                                             "There is no report of a rehearsal " + id + ".",
                                             "See: holdfast rehearse list"));
-            output.result(json(report), report.text());
+            output.result(toJson(report), report.text());
             return ExitCode.DONE;
         }
     }
@@ -171,7 +171,10 @@ final class RehearseCommand extends ApiCommand {
         int run(ClusterClient cluster, CommandOutput output) {
             ScheduleResource schedule =
                     new ScheduleResource(
-                            name, CronSchedule.parse(cron), zone(), ScheduleResource.REHEARSAL);
+                            name,
+                            CronSchedule.parse(cron),
+                            parseZone(),
+                            ScheduleResource.REHEARSAL);
             Optional<ResourceView> old =
                     cluster.read(api -> api.resources(Resource.Type.SCHEDULE.word())).stream()
                             .filter(r -> r.name().equals(name))
@@ -189,7 +192,7 @@ final class RehearseCommand extends ApiCommand {
                                     ResourceView.of(
                                             schedule.toResource(id),
                                             old.map(ResourceView::version).orElse(-1L))));
-            output.saved(
+            output.printSaved(
                     stored,
                     "Rehearsals start at '"
                             + cron
@@ -199,7 +202,7 @@ final class RehearseCommand extends ApiCommand {
             return ExitCode.DONE;
         }
 
-        private ZoneId zone() {
+        private ZoneId parseZone() {
             try {
                 return TimeZoneParser.parse(zone);
             } catch (FormatException e) {

@@ -55,7 +55,7 @@ final class ReplicationCommand {
                 throw new CliException(
                         ExitCode.FAILED,
                         "Row "
-                                + show(ReplicationResource.of(old.get().toResource()))
+                                + formatRow(ReplicationResource.of(old.get().toResource()))
                                 + " already exists; nothing was changed.",
                         "Repeat with --replace if this one is right.");
             }
@@ -67,7 +67,8 @@ final class ReplicationCommand {
             Saved<ResourceView> stored =
                     cluster.write(
                             api -> api.putResource(ResourceView.of(row.toResource(id), version)));
-            output.saved(stored, "Replication row " + show(row) + " is in the configuration.");
+            output.printSaved(
+                    stored, "Replication row " + formatRow(row) + " is in the configuration.");
             return ExitCode.DONE;
         }
     }
@@ -97,7 +98,7 @@ final class ReplicationCommand {
         }
     }
 
-    static String show(ReplicationResource row) {
+    static String formatRow(ReplicationResource row) {
         return row.local() + " -> " + row.remote();
     }
 }

@@ -114,13 +114,13 @@ final class ResourceCommandFactory {
             }
             VERBS.forEach((name, verb) -> {
                 if (!group.getSubcommands().containsKey(name)) {
-                    group.addSubcommand(name, verb.apply(kind).line());
+                    group.addSubcommand(name, verb.apply(kind).toCommandLine());
                 }
             });
         }
     }
 
-    private static String name(String example) {
+    private static String nameInExample(String example) {
         return example.split(" ", 2)[0];
     }
 
@@ -132,20 +132,20 @@ final class ResourceCommandFactory {
     private abstract static class Verb extends ApiCommand {
         final EditableResourceType kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
-        final CatalogCommand.NodeOption place = new CatalogCommand.NodeOption();
+        final CatalogCommand.NodeOption nodeOption = new CatalogCommand.NodeOption();
 
         Verb(EditableResourceType kind) {
             this.kind = kind;
         }
 
         /** Builds the picocli command, with the options of its resource type. */
-        final CommandLine line() {
+        final CommandLine toCommandLine() {
             CommandLine line = new CommandLine(this);
-            describe(line.getCommandSpec());
+            configure(line.getCommandSpec());
             return line;
         }
 
-        abstract void describe(CommandSpec command);
+        abstract void configure(CommandSpec command);
 
         final void describe(CommandSpec command, String description, String example) {
             command.usageMessage()
@@ -160,7 +160,7 @@ final class ResourceCommandFactory {
                                     + example);
         }
 
-        final void takeFields(CommandSpec command, boolean isNew) {
+        final void addFieldOptions(CommandSpec command, boolean isNew) {
             boolean placed = kind == EditableResourceType.CATALOG;
             ResourceFieldOptions.add(
                     command,
@@ -169,36 +169,36 @@ final class ResourceCommandFactory {
                     placed
                             ? java.util.Set.of("address")
                             : kind == EditableResourceType.DEVICE
-                                    ? PoolCommand.INHERITED
+                                    ? PoolCommand.INHERITED_FIELDS
                                     : java.util.Set.of());
             if (placed) {
-                command.addMixin("place", CommandSpec.forAnnotatedObject(place));
+                command.addMixin("place", CommandSpec.forAnnotatedObject(nodeOption));
             }
             if (kind == EditableResourceType.ALERT) {
                 command.addMixin("secret", CommandSpec.forAnnotatedObject(secret));
             }
         }
 
-        final Map<String, String> given(ClusterClient cluster) {
-            Map<String, String> given = ResourceFieldOptions.given(spec, kind);
-            place.into(given, cluster);
+        final Map<String, String> givenFields(ClusterClient cluster) {
+            Map<String, String> given = ResourceFieldOptions.givenFields(spec, kind);
+            nodeOption.putAddress(given, cluster);
             return given;
         }
 
         /** Returns {@code a group}, {@code an alert}, and so on. */
-        final String one() {
+        final String typeWithArticle() {
             return (kind == EditableResourceType.ALERT || kind == EditableResourceType.OWNER
                             ? "an "
                             : "a ")
                     + kind.type().word();
         }
 
-        final List<ResourceView> all(ClusterClient cluster) {
+        final List<ResourceView> fetchAll(ClusterClient cluster) {
             return cluster.read(api -> api.resources(kind.type().word()));
         }
 
-        final ResourceView named(ClusterClient cluster, String name) {
-            List<ResourceView> all = all(cluster);
+        final ResourceView requireResource(ClusterClient cluster, String name) {
+            List<ResourceView> all = fetchAll(cluster);
             return all.stream()
                     .filter(r -> isNamed(r, name))
                     .findFirst()
@@ -217,32 +217,33 @@ final class ResourceCommandFactory {
         }
 
         /** Shows a change's impact, asks for confirmation if needed, and saves it. */
-        final int write(
+        final int confirmAndSave(
                 ClusterClient cluster,
                 CommandOutput output,
                 ConfirmationOptions confirmation,
-                ApplyPlan.Change wished)
+                ApplyPlan.Change requested)
                 throws IOException {
             ApplyPlan.Change change =
                     kind == EditableResourceType.ALERT
-                            ? secret.into(wished, cluster, output)
-                            : wished;
+                            ? secret.addTo(requested, cluster, output)
+                            : requested;
             Optional<ResourceView> row =
                     kind == EditableResourceType.CATALOG
-                            ? CatalogCommand.NodeOption.wayToDr(change.resource(), cluster)
+                            ? CatalogCommand.NodeOption.missingReplicationRow(
+                                    change.resource(), cluster)
                             : Optional.empty();
             List<ResourceView> all =
                     Stream.concat(row.stream(), Stream.of(change.resource())).toList();
             ChangeImpactPrinter.of(cluster, new Requests.Changes(all, List.of()))
-                    .accept(cluster, confirmation, output);
+                    .requireAccepted(cluster, confirmation, output);
             row.ifPresent(first -> cluster.write(api -> api.putResource(first)));
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(change.resource()));
-            output.saved(
+            output.printSaved(
                     saved,
-                    ApplyCommand.line(change)
+                    ApplyCommand.formatChange(change)
                             + "\n"
-                            + String.join("\n", ApplyCommand.toDo(change)));
-            return place.isServed(change.resource().name(), cluster, output)
+                            + String.join("\n", ApplyCommand.nextSteps(change)));
+            return nodeOption.awaitServed(change.resource().name(), cluster, output)
                     ? ExitCode.DONE
                     : ExitCode.INCOMPLETE;
         }
@@ -261,17 +262,21 @@ final class ResourceCommandFactory {
         }
 
         @Override
-        void describe(CommandSpec command) {
-            describe(command, "Add " + one() + ".", kind.example());
-            takeFields(command, true);
+        void configure(CommandSpec command) {
+            describe(command, "Add " + typeWithArticle() + ".", kind.example());
+            addFieldOptions(command, true);
         }
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            if (all(cluster).stream().anyMatch(r -> r.name().equals(name))) {
+            if (fetchAll(cluster).stream().anyMatch(r -> r.name().equals(name))) {
                 throw new CliException(
                         ExitCode.FAILED,
-                        "There is already " + one() + " " + name + "; nothing was changed.",
+                        "There is already "
+                                + typeWithArticle()
+                                + " "
+                                + name
+                                + "; nothing was changed.",
                         "To change it: holdfast " + kind.type().word() + " set " + name + " ...");
             }
             ApplyPlan.Change change =
@@ -280,14 +285,15 @@ final class ResourceCommandFactory {
                                             kind,
                                             name,
                                             kind == EditableResourceType.DEVICE
-                                                    ? PoolCommand.completed(given(cluster), cluster)
-                                                    : given(cluster),
+                                                    ? PoolCommand.withInheritedFields(
+                                                            givenFields(cluster), cluster)
+                                                    : givenFields(cluster),
                                             "",
                                             1),
                                     Optional.empty(),
                                     JobCommandSupport::newId)
                             .orElseThrow();
-            return write(cluster, output, confirmation, change);
+            return confirmAndSave(cluster, output, confirmation, change);
         }
     }
 
@@ -299,18 +305,18 @@ final class ResourceCommandFactory {
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
-        private final DedupDomainAssigner.Options domain = new DedupDomainAssigner.Options();
+        private final DedupDomainAssigner.Options domainOptions = new DedupDomainAssigner.Options();
 
         Set(EditableResourceType kind) {
             super(kind);
         }
 
         @Override
-        void describe(CommandSpec command) {
+        void configure(CommandSpec command) {
             describe(
                     command,
                     "Change "
-                            + one()
+                            + typeWithArticle()
                             + ". Omitted options are unchanged; an empty value, '', clears one."
                             + (kind == EditableResourceType.POLICY
                                     ? " With --retention, a policy that does not exist is made."
@@ -318,9 +324,9 @@ final class ResourceCommandFactory {
                                             ? " It need not be added first."
                                             : ""),
                     kind.example());
-            takeFields(command, false);
+            addFieldOptions(command, false);
             if (kind == EditableResourceType.CLIENT) {
-                command.addMixin("domain", CommandSpec.forAnnotatedObject(domain));
+                command.addMixin("domain", CommandSpec.forAnnotatedObject(domainOptions));
                 command.usageMessage()
                         .footer(
                                 "",
@@ -332,8 +338,8 @@ final class ResourceCommandFactory {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            Map<String, String> given = given(cluster);
-            if (given.isEmpty() && !secret.isGiven() && !domain.isPrivate) {
+            Map<String, String> given = givenFields(cluster);
+            if (given.isEmpty() && !secret.isGiven() && !domainOptions.isPrivate) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "Nothing to set for " + kind.called(name) + ".",
@@ -343,11 +349,11 @@ final class ResourceCommandFactory {
                     kind.type() == Resource.Type.LINK
                             || kind == EditableResourceType.POLICY
                                     && given.containsKey("retention");
-            if (mayCreate && all(cluster).stream().noneMatch(r -> isNamed(r, name))) {
+            if (mayCreate && fetchAll(cluster).stream().noneMatch(r -> isNamed(r, name))) {
                 if (kind == EditableResourceType.POLICY) {
                     output.note("There is no policy " + name + " yet: creating it.");
                 }
-                return write(
+                return confirmAndSave(
                         cluster,
                         output,
                         confirmation,
@@ -357,9 +363,9 @@ final class ResourceCommandFactory {
                                         JobCommandSupport::newId)
                                 .orElseThrow());
             }
-            ResourceView old = named(cluster, name);
-            if (domain.isPrivate) {
-                DedupDomainAssigner.namePrivateKey(given, old.name());
+            ResourceView old = requireResource(cluster, name);
+            if (domainOptions.isPrivate) {
+                DedupDomainAssigner.putPrivateKeyField(given, old.name());
             }
             Map<String, String> words = new LinkedHashMap<>(kind.words(old.toResource()));
             words.putAll(given);
@@ -375,21 +381,22 @@ final class ResourceCommandFactory {
             }
             boolean moves = change.filter(DedupDomainAssigner::isMove).isPresent();
             if (moves) {
-                domain.unprotected.requireDrOrAccepted(cluster);
+                domainOptions.unprotected.requireDrOrAccepted(cluster);
             }
-            DedupDomainAssigner domains = new DedupDomainAssigner(cluster, domain.passphraseFile);
-            if (domain.isPrivate) {
-                domains.makePrivateKey(old.name());
+            DedupDomainAssigner domains =
+                    new DedupDomainAssigner(cluster, domainOptions.passphraseFile);
+            if (domainOptions.isPrivate) {
+                domains.createPrivateKey(old.name());
             }
-            ApplyPlan.Change wished =
+            ApplyPlan.Change requested =
                     change.orElseGet(() ->
                             new ApplyPlan.Change(ApplyPlan.Verb.CHANGE, kind, old, List.of()));
             int exit =
-                    write(
+                    confirmAndSave(
                             cluster,
                             output,
                             confirmation,
-                            domains.withMove(wished, domain.unprotected));
+                            domains.withMove(requested, domainOptions.unprotected));
             return moves && KeyReleaseCommand.warnOfPending(cluster) ? ExitCode.INCOMPLETE : exit;
         }
     }
@@ -402,7 +409,7 @@ final class ResourceCommandFactory {
         }
 
         @Override
-        void describe(CommandSpec command) {
+        void configure(CommandSpec command) {
             describe(command, "List the " + kind.section() + ".", "--json");
         }
 
@@ -412,7 +419,7 @@ final class ResourceCommandFactory {
             header.add(kind.type().word().toUpperCase(java.util.Locale.ROOT));
             kind.fields().forEach(f -> header.add(heading(f)));
             CliFormat.Table table = new CliFormat.Table(header.toArray(String[]::new));
-            List<ResourceView> all = all(cluster);
+            List<ResourceView> all = fetchAll(cluster);
             for (ResourceView view : all) {
                 Map<String, String> words = kind.words(view.toResource());
                 List<String> row = new ArrayList<>();
@@ -442,8 +449,11 @@ final class ResourceCommandFactory {
         }
 
         @Override
-        void describe(CommandSpec command) {
-            describe(command, "Show " + one() + " and what uses it.", name(kind.example()));
+        void configure(CommandSpec command) {
+            describe(
+                    command,
+                    "Show " + typeWithArticle() + " and what uses it.",
+                    nameInExample(kind.example()));
         }
 
         /**
@@ -461,10 +471,10 @@ final class ResourceCommandFactory {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView view = named(cluster, name);
+            ResourceView view = requireResource(cluster, name);
             List<String> namedBy =
                     cluster.read(api -> api.resources(null)).stream()
-                            .filter(r -> names(r.toResource(), view.name()))
+                            .filter(r -> refersTo(r.toResource(), view.name()))
                             .map(r -> r.type() + " " + r.name())
                             .toList();
             Optional<ClientView> backups =
@@ -482,7 +492,8 @@ final class ResourceCommandFactory {
             }
             Map<String, String> words = new LinkedHashMap<>(kind.words(view.toResource()));
             if (kind == EditableResourceType.CLIENT) {
-                words.putIfAbsent(DedupDomainAssigner.FIELD, ClusterFolderCreator.DOMAIN_KEY);
+                words.putIfAbsent(
+                        DedupDomainAssigner.DOMAIN_KEY_FIELD, ClusterFolderCreator.DOMAIN_KEY);
             }
             words.forEach((key, value) -> table.row(key, value.replace("\n", ", ")));
             backups.ifPresent(b -> {
@@ -495,7 +506,7 @@ final class ResourceCommandFactory {
                                 ? "none: " + b.idle()
                                 : CliFormat.time(b.nextBackup()));
                 if (b.rpo() != null) {
-                    table.row("RPO", ClientCommand.rpo(b.rpo()));
+                    table.row("RPO", ClientCommand.formatRpo(b.rpo()));
                 }
                 b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
                 if (b.connected() != null) {
@@ -504,7 +515,7 @@ final class ResourceCommandFactory {
                             b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
                 }
                 if (b.rto() != null) {
-                    table.row("RTO", ClientCommand.rto(b.rto()));
+                    table.row("RTO", ClientCommand.formatRto(b.rto()));
                 }
                 if (b.quota() != null) {
                     table.row(
@@ -538,7 +549,7 @@ final class ResourceCommandFactory {
                                     + (c.trouble() == null ? "" : " " + c.trouble() + "."));
         }
 
-        private boolean names(Resource other, String wanted) {
+        private boolean refersTo(Resource other, String wanted) {
             return EditableResourceType.of(other.type())
                     .filter(k ->
                             k.fields().stream()
@@ -564,19 +575,19 @@ final class ResourceCommandFactory {
         }
 
         @Override
-        void describe(CommandSpec command) {
+        void configure(CommandSpec command) {
             describe(
                     command,
-                    "Remove " + one() + ". Refused while something needs it.",
-                    name(kind.example()));
+                    "Remove " + typeWithArticle() + ". Refused while something needs it.",
+                    nameInExample(kind.example()));
         }
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView old = named(cluster, name);
+            ResourceView old = requireResource(cluster, name);
             ChangeImpactPrinter.of(cluster, new Requests.Changes(List.of(), List.of(old.id())))
-                    .accept(cluster, confirmation, output);
-            output.saved(
+                    .requireAccepted(cluster, confirmation, output);
+            output.printSaved(
                     cluster.write(api -> api.deleteResource(old.id())),
                     "Removed: " + kind.called(old.name()));
             return ExitCode.DONE;

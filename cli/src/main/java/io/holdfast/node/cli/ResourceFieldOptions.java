@@ -47,14 +47,20 @@ final class ResourceFieldOptions {
      * @param optionalKeys mandatory fields that the command can do without or has a default for
      */
     static void add(
-            CommandSpec command, EditableResourceType kind, boolean isNew, Set<String> left) {
+            CommandSpec command,
+            EditableResourceType kind,
+            boolean isNew,
+            Set<String> optionalKeys) {
         for (ResourceField field : kind.fields()) {
 
             OptionSpec.Builder option =
                     OptionSpec.builder(field.option())
                             .type(field.isList() ? String[].class : String.class)
                             .paramLabel(field.label().replace("...", ""))
-                            .required(isNew && field.required() && !left.contains(field.key()))
+                            .required(
+                                    isNew
+                                            && field.required()
+                                            && !optionalKeys.contains(field.key()))
                             .description(field.description());
             command.addOption(
                     field.isTruth()
@@ -64,7 +70,7 @@ final class ResourceFieldOptions {
     }
 
     /** Returns the fields given on the command line, by key. An empty value clears a field. */
-    static Map<String, String> given(CommandSpec command, EditableResourceType kind) {
+    static Map<String, String> givenFields(CommandSpec command, EditableResourceType kind) {
         ParseResult parsed = command.commandLine().getParseResult();
         Map<String, String> given = new LinkedHashMap<>();
         for (ResourceField field : kind.fields()) {
@@ -72,14 +78,14 @@ final class ResourceFieldOptions {
                 given.put(
                         field.key(),
                         field.isList()
-                                ? lines(field, parsed)
+                                ? joinListValues(field, parsed)
                                 : parsed.matchedOptionValue(field.option(), ""));
             }
         }
         return given;
     }
 
-    private static String lines(ResourceField field, ParseResult parsed) {
+    private static String joinListValues(ResourceField field, ParseResult parsed) {
         String[] values = parsed.matchedOptionValue(field.option(), new String[0]);
         if (values.length > 1 && Arrays.stream(values).anyMatch(String::isBlank)) {
             throw new CliException(

@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
         })
 final class RestoreCommand extends ApiCommand {
     @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelection.HELP)
-    private String what = "";
+    private String backupSpec = "";
 
     @Option(
             names = "--at",
@@ -75,7 +75,7 @@ final class RestoreCommand extends ApiCommand {
             paramLabel = "CLIENT",
             description =
                     "Name or id of the client that receives it. Default: the backup's own client. Another one can read all of that backup, even if you choose a part.")
-    private @Nullable String to;
+    private @Nullable String targetClient;
 
     @Option(
             names = "--target",
@@ -125,7 +125,7 @@ final class RestoreCommand extends ApiCommand {
             defaultValue = "true",
             fallbackValue = "true",
             description = "Wait for the outcome. Default: yes.")
-    private boolean waits;
+    private boolean shouldWait;
 
     @Option(
             names = "--passphrase-file",
@@ -167,25 +167,25 @@ final class RestoreCommand extends ApiCommand {
                         ? null
                         : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
                                 .truncatedTo(ChronoUnit.SECONDS);
-        requireOneMoment(moment);
+        requireConsistentUntil(moment);
         BackupSelection choice = select(cluster, moment);
-        String into = target(choice, moment);
+        String into = resolveTarget(choice, moment);
         UUID piece = choice.piece().piece();
-        String client = to == null ? choice.piece().client().toString() : to;
+        String client = targetClient == null ? choice.piece().client().toString() : targetClient;
         List<String> paths =
-                Source.isNamed(into) && choice.named().isPresent() && include.isEmpty()
+                Source.isNamed(into) && choice.namedSource().isPresent() && include.isEmpty()
                         ? List.of()
-                        : choice.within(include);
-        if (at != null || what.contains(":") || lastClean || !choice.warnings().isEmpty()) {
-            choice.tell(output);
+                        : choice.resolveIncludes(include);
+        if (at != null || backupSpec.contains(":") || lastClean || !choice.warnings().isEmpty()) {
+            choice.print(output);
         }
-        if (at == null && until == null && choice.isNamedByClient(what)) {
-            noteStranded(cluster, choice.piece(), output);
+        if (at == null && until == null && choice.isNamedByClient(backupSpec)) {
+            warnOfStrandedBackup(cluster, choice.piece(), output);
         }
         String grant =
-                to == null
+                targetClient == null
                         ? null
-                        : ReadGrantIssuer.make(cluster, piece, client, passphraseFile, output);
+                        : ReadGrantIssuer.issue(cluster, piece, client, passphraseFile, output);
         UUID id = JobCommandSupport.newId();
         JobView job =
                 JobCommandSupport.start(
@@ -204,10 +204,10 @@ final class RestoreCommand extends ApiCommand {
                                                 numericOwners,
                                                 id,
                                                 grant)));
-        if (waits) {
+        if (shouldWait) {
             job = JobCommandSupport.await(cluster, job, output);
         }
-        output.result(job, JobCommandSupport.show(job));
+        output.result(job, JobCommandSupport.formatDetails(job));
         return JobCommandSupport.exitCode(job);
     }
 
@@ -215,7 +215,7 @@ final class RestoreCommand extends ApiCommand {
      * Rejects a target whose {@code until} parameter differs from {@code --until}, as when pasted from an earlier error. The
      * agent would use the target's.
      */
-    private void requireOneMoment(@Nullable Instant moment) {
+    private void requireConsistentUntil(@Nullable Instant moment) {
         if (until == null || target == null || !Source.isNamed(target)) {
             return;
         }
@@ -234,19 +234,20 @@ final class RestoreCommand extends ApiCommand {
     private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)
             throws InterruptedException {
         if (until != null) {
-            return PitrBackupSelector.find(cluster, what, Optional.ofNullable(moment), dryRun);
+            return PitrBackupSelector.find(
+                    cluster, backupSpec, Optional.ofNullable(moment), dryRun);
         }
         return lastClean
-                ? BackupSelection.lastClean(cluster, what, at)
-                : BackupSelection.find(cluster, what, at);
+                ? BackupSelection.lastClean(cluster, backupSpec, at)
+                : BackupSelection.find(cluster, backupSpec, at);
     }
 
     /** Returns the target: a folder, or a named source with the time up to which its logs are replayed. */
-    private String target(BackupSelection choice, @Nullable Instant moment) {
+    private String resolveTarget(BackupSelection choice, @Nullable Instant moment) {
         String into =
                 Optional.ofNullable(target)
                         .or(() ->
-                                choice.named()
+                                choice.namedSource()
                                         .filter(s -> !s.isTree())
                                         .map(Source::toString)
                                         .map(named ->
@@ -274,7 +275,7 @@ final class RestoreCommand extends ApiCommand {
     }
 
     /** Warns if the client has a newer backup that only a lost site is known to have. */
-    private static void noteStranded(
+    private static void warnOfStrandedBackup(
             ClusterClient cluster, PieceView chosen, CommandOutput output) {
         cluster.poll(api -> api.lossLedger()).entries().stream()
                 .filter(e ->

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast retention show --pieces"})
 final class RetentionCommand {
-    static String kept(PolicyResource policy) {
+    static String describeRetention(PolicyResource policy) {
         return policy.retention()
                 + policy.retentionDr()
                         .map(dr ->
@@ -49,7 +49,7 @@ final class RetentionCommand {
             footer = {"", "Example: holdfast retention show --pieces"})
     static final class Show extends ApiCommand {
         @Option(names = "--pieces", description = "List every backup with the reason.")
-        private boolean pieces;
+        private boolean listBackups;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
@@ -68,7 +68,7 @@ final class RetentionCommand {
                         CliFormat.count(policy.clients()));
             }
             text.append(policies);
-            if (pieces) {
+            if (listBackups) {
                 CliFormat.Table table =
                         new CliFormat.Table(
                                 "BACKUP", "CLIENT", "BACKED UP", "VERDICT", "REASON", "WHAT");
@@ -162,7 +162,7 @@ final class RetentionCommand {
                 description =
                         "Retention at DR: rules, forever, or: same. Default: unchanged."
                                 + " Shorter than at local only with --dr-may-expire-first.")
-        private @Nullable String dr;
+        private @Nullable String drRetention;
 
         @Option(
                 names = "--dr-may-expire-first",
@@ -175,7 +175,7 @@ final class RetentionCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             Retention wanted = Retention.parse(retention);
-            if (drMayExpireFirst && dr == null) {
+            if (drMayExpireFirst && drRetention == null) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "--dr-may-expire-first needs --dr.",
@@ -191,15 +191,16 @@ final class RetentionCommand {
                                             ExitCode.FAILED,
                                             "There is no policy '" + policy + "'.",
                                             "See: holdfast retention show."));
-            ResourceView changed = changed(old.with(PolicyResource.RETENTION, wanted.toString()));
+            ResourceView changed =
+                    withDrRetention(old.with(PolicyResource.RETENTION, wanted.toString()));
             // Parsing rejects an invalid policy before the user is asked to confirm.
-            String kept = kept(PolicyResource.of(changed.toResource()));
-            String costs =
+            String kept = describeRetention(PolicyResource.of(changed.toResource()));
+            String impact =
                     ChangeImpactPrinter.of(
                                     cluster, new Requests.Changes(List.of(changed), List.of()))
-                            .text();
-            if (!costs.isEmpty()) {
-                output.note(costs.strip());
+                            .formatWarnings();
+            if (!impact.isEmpty()) {
+                output.note(impact.strip());
             }
             confirmation.require(
                     cluster.context().name(),
@@ -209,7 +210,7 @@ final class RetentionCommand {
                             + " unless it is changed back.",
                     output);
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
-            output.saved(
+            output.printSaved(
                     stored,
                     "Policy "
                             + policy
@@ -223,8 +224,8 @@ final class RetentionCommand {
             return ExitCode.DONE;
         }
 
-        private ResourceView changed(ResourceView view) {
-            String there = dr;
+        private ResourceView withDrRetention(ResourceView view) {
+            String there = drRetention;
             if (there == null) {
                 return view;
             }

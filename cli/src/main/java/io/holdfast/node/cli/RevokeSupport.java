@@ -28,21 +28,23 @@ final class RevokeSupport {
      * @param displayName the subjects as the user knows them, capitalized
      * @param enrolCommand the command that enrols them again
      */
-    static int revoke(
+    static int confirmAndRevoke(
             ClusterClient cluster,
             CommandOutput output,
             ConfirmationOptions confirmation,
             List<String> subjects,
-            String what,
-            String next) {
+            String displayName,
+            String enrolCommand) {
         confirmation.require(
                 cluster.context().name(),
-                what
+                displayName
                         + " will be refused by every node, storage and agent,"
                         + " permanently: a revocation cannot be undone.",
                 output);
         Saved<ResourceView> saved = revoke(cluster, subjects, confirmation.reason());
-        output.saved(saved, what + " is revoked. To readmit it with new keys: " + next + "\n");
+        output.printSaved(
+                saved,
+                displayName + " is revoked. To readmit it with new keys: " + enrolCommand + "\n");
         return ExitCode.DONE;
     }
 
@@ -59,7 +61,7 @@ final class RevokeSupport {
      * Returns the revocations in the cluster state. If one was signed in the current second, waits for the next, since only
      * then is a replacement certificate valid.
      */
-    static RevocationLookup known(ClusterClient cluster) {
+    static RevocationLookup fetchRevocations(ClusterClient cluster) {
         Map<String, Instant> until = new HashMap<>();
         for (ResourceView view :
                 cluster.read(api -> api.resources(Resource.Type.REVOCATION.word()))) {

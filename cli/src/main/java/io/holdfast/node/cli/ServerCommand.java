@@ -68,10 +68,10 @@ final class ServerCommand implements Callable<Integer> {
                     "There is no configuration " + yml + ".",
                     "Name the node.yml of the node: DIR/nodes/ID/node.yml.");
         }
-        Path record = mbr;
+        Path mbrFile = mbr;
         NodeConfig complete =
-                record != null
-                        ? new MbrNodeBootstrap().load(record, Optional.ofNullable(yml))
+                mbrFile != null
+                        ? new MbrNodeBootstrap().load(mbrFile, Optional.ofNullable(yml))
                         : NodeConfig.load(java.util.Objects.requireNonNull(yml));
         ServerRunner runner =
                 ServiceLoader.load(ServerRunner.class)

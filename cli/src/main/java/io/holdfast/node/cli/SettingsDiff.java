@@ -20,18 +20,18 @@ import java.util.stream.Collectors;
  *
  * @param before the previous settings; empty if unknown
  */
-record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
+record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument after) {
     /** Whether the settings or the tag differ. The tag matters because it selects the receiving devices. */
-    boolean any() {
+    boolean hasChanges() {
         return before.filter(old ->
-                        old.getTag().equals(now.getTag())
-                                && old.getSettingsList().equals(now.getSettingsList()))
+                        old.getTag().equals(after.getTag())
+                                && old.getSettingsList().equals(after.getSettingsList()))
                 .isEmpty();
     }
 
     /** @param withLines whether to show the values, which may be secrets */
-    String text(boolean withLines) {
-        if (!any()) {
+    String format(boolean withLines) {
+        if (!hasChanges()) {
             return "unchanged since the last group restore.";
         }
         List<String> text = new ArrayList<>();
@@ -40,21 +40,23 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
                         ? "no backup from an earlier group restore is available, so everything is new:"
                         : "changed since the last group restore:");
         before.map(SettingsDocument::getTag)
-                .filter(tag -> !tag.equals(now.getTag()))
+                .filter(tag -> !tag.equals(after.getTag()))
                 .ifPresent(tag -> text.add("  Its tag was '" + tag + "'"));
         Map<String, List<Setting>> old =
                 byName(before.orElse(SettingsDocument.getDefaultInstance()));
-        Map<String, List<Setting>> next = byName(now);
+        Map<String, List<Setting>> next = byName(after);
         SortedSet<String> names = new TreeSet<>(old.keySet());
         names.addAll(next.keySet());
         for (String name : names) {
-            List<Setting> was = old.getOrDefault(name, List.of());
-            List<Setting> is = next.getOrDefault(name, List.of());
-            if (!was.equals(is)) {
-                text.add((was.isEmpty() ? "  + " : is.isEmpty() ? "  - " : "  ~ ") + shown(name));
-                differ(facts(was), facts(is), text);
+            List<Setting> oldItems = old.getOrDefault(name, List.of());
+            List<Setting> newItems = next.getOrDefault(name, List.of());
+            if (!oldItems.equals(newItems)) {
+                text.add(
+                        (oldItems.isEmpty() ? "  + " : newItems.isEmpty() ? "  - " : "  ~ ")
+                                + escape(name));
+                appendDiff(metadataLines(oldItems), metadataLines(newItems), text);
                 if (withLines) {
-                    differ(lines(was), lines(is), text);
+                    appendDiff(valueLines(oldItems), valueLines(newItems), text);
                 }
             }
         }
@@ -69,7 +71,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
         return document.getSettingsList().stream().collect(Collectors.groupingBy(Setting::getName));
     }
 
-    private static List<String> facts(List<Setting> settings) {
+    private static List<String> metadataLines(List<Setting> settings) {
         return settings.stream()
                 .filter(one ->
                         !one.toBuilder()
@@ -89,7 +91,7 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
                 .toList();
     }
 
-    private static List<String> lines(List<Setting> settings) {
+    private static List<String> valueLines(List<Setting> settings) {
         List<String> lines = new ArrayList<>();
         for (Setting one : settings) {
             if (!one.getValue().isValidUtf8()) {
@@ -102,22 +104,26 @@ record SettingsDiff(Optional<SettingsDocument> before, SettingsDocument now) {
     }
 
     /** Appends all lines from the first difference to the last. */
-    private static void differ(List<String> was, List<String> is, List<String> text) {
-        int most = Math.min(was.size(), is.size());
+    private static void appendDiff(
+            List<String> oldItems, List<String> newItems, List<String> text) {
+        int maxCommon = Math.min(oldItems.size(), newItems.size());
         int head = 0;
-        while (head < most && was.get(head).equals(is.get(head))) {
+        while (head < maxCommon && oldItems.get(head).equals(newItems.get(head))) {
             head++;
         }
         int tail = 0;
-        while (head + tail < most
-                && was.get(was.size() - 1 - tail).equals(is.get(is.size() - 1 - tail))) {
+        while (head + tail < maxCommon
+                && oldItems.get(oldItems.size() - 1 - tail)
+                        .equals(newItems.get(newItems.size() - 1 - tail))) {
             tail++;
         }
-        was.subList(head, was.size() - tail).forEach(line -> text.add("      - " + shown(line)));
-        is.subList(head, is.size() - tail).forEach(line -> text.add("      + " + shown(line)));
+        oldItems.subList(head, oldItems.size() - tail)
+                .forEach(line -> text.add("      - " + escape(line)));
+        newItems.subList(head, newItems.size() - tail)
+                .forEach(line -> text.add("      + " + escape(line)));
     }
 
-    private static String shown(String text) {
+    private static String escape(String text) {
         return TerminalEscaper.harmless(text).replace("\n", "\\x0a");
     }
 }

@@ -13,13 +13,13 @@ import picocli.CommandLine;
 /** An id as a user types it: complete, or a unique prefix of at least four characters. */
 record ShortId(String text) {
     /** How many of the newest jobs are searched for a prefix. */
-    private static final int MOST = 20_000;
+    private static final int MAX_JOBS_SEARCHED = 20_000;
 
-    private static final String PATTERN = "00000000-0000-0000-0000-000000000000";
+    private static final String UUID_TEMPLATE = "00000000-0000-0000-0000-000000000000";
 
     static ShortId parse(String word) {
         String text = Letters.lower(word);
-        if (text.length() < 4 || !PATTERN.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
+        if (text.length() < 4 || !UUID_TEMPLATE.startsWith(text.replaceAll("[0-9a-f]", "0"))) {
             throw new CommandLine.TypeConversionException(
                     "'"
                             + word
@@ -28,19 +28,21 @@ record ShortId(String text) {
         return new ShortId(text);
     }
 
-    UUID piece(ClusterClient cluster) {
-        return among(
+    UUID resolveBackup(ClusterClient cluster) {
+        return resolve(
                 "backup",
                 "holdfast backups",
                 () -> PagedPieceFetcher.all(cluster).map(PieceView::piece));
     }
 
-    UUID job(ClusterClient cluster) {
-        return among("job", "holdfast jobs", () -> jobs(cluster));
+    UUID resolveJob(ClusterClient cluster) {
+        return resolve("job", "holdfast jobs", () -> recentJobIds(cluster));
     }
 
-    static Stream<UUID> jobs(ClusterClient cluster) {
-        return cluster.read(api -> api.jobs(new Requests.JobFilter(null, null, MOST))).stream()
+    static Stream<UUID> recentJobIds(ClusterClient cluster) {
+        return cluster
+                .read(api -> api.jobs(new Requests.JobFilter(null, null, MAX_JOBS_SEARCHED)))
+                .stream()
                 .map(JobView::id);
     }
 
@@ -51,12 +53,13 @@ record ShortId(String text) {
      * @param candidates not evaluated if the id is complete
      * @throws CliException if no id or several match
      */
-    UUID among(String what, String listing, Supplier<Stream<UUID>> known) {
-        if (text.length() == PATTERN.length()) {
+    UUID resolve(String noun, String listCommand, Supplier<Stream<UUID>> candidates) {
+        if (text.length() == UUID_TEMPLATE.length()) {
             return UUID.fromString(text);
         }
         List<String> found =
-                known.get()
+                candidates
+                        .get()
                         .map(UUID::toString)
                         .filter(id -> id.startsWith(text))
                         .distinct()
@@ -65,13 +68,13 @@ record ShortId(String text) {
         if (found.isEmpty()) {
             throw new CliException(
                     ExitCode.FAILED,
-                    "No " + what + " begins with " + text + ".",
-                    "See: " + listing);
+                    "No " + noun + " begins with " + text + ".",
+                    "See: " + listCommand);
         }
         if (found.size() > 1) {
             throw new CliException(
                     ExitCode.USAGE,
-                    "More than one " + what + " begins with " + text + ".",
+                    "More than one " + noun + " begins with " + text + ".",
                     "Use a longer prefix: " + String.join(", ", found));
         }
         return UUID.fromString(found.getFirst());

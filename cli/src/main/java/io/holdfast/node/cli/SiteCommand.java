@@ -44,10 +44,10 @@ import picocli.CommandLine.Parameters;
         subcommands = {SiteCommand.Add.class, SiteCommand.Remove.class, SiteCommand.Abandon.class},
         footer = {"", "Example: holdfast site add dr --host backup2.dr.example"})
 final class SiteCommand {
-    static Saved<Mbr> change(ClusterClient cluster, SiteApi.SiteChange change) {
+    static Saved<Mbr> applyChange(ClusterClient cluster, SiteApi.SiteChange change) {
         Saved<String> saved = cluster.write(api -> api.changeSite(change));
         Mbr mbr = MbrFormat.fromJson(Json.parse(saved.result()));
-        cluster.learn(SitesView.of(mbr));
+        cluster.updateSites(SitesView.of(mbr));
         return saved.with(mbr);
     }
 
@@ -76,13 +76,13 @@ final class SiteCommand {
                         "Name or address by which all machines reach it. For dr as many as site local has; the first serves catalog and storage.")
         private List<String> hosts = List.of();
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
                 description = "Write the nodes' folders here instead, to be copied there.")
-        private boolean folder;
+        private boolean writeFolders;
 
         private record Added(@JsonUnwrapped SitesView sites, List<JoinShellSnippet> join) {}
 
@@ -91,7 +91,8 @@ final class SiteCommand {
          *
          * @return the node's {@code node.yml}
          */
-        static Path write(Path dir, String node, JoinShellSnippet line, CommandOutput output)
+        static Path writeNodeFolder(
+                Path dir, String node, JoinShellSnippet line, CommandOutput output)
                 throws IOException, ConfigException {
             Path home = ClusterFolderLayout.node(dir, node);
             if (Files.exists(home)) {
@@ -110,13 +111,13 @@ final class SiteCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
             Site added = Site.ofWord(site);
-            InitCommand.requireHosts("--host", hosts, "");
+            InitCommand.requireNoPorts("--host", hosts, "");
             if (hosts.isEmpty()) {
                 throw new CliException(
                         ExitCode.USAGE, "--host names no host.", "See: holdfast site add --help");
             }
             List<String> names = hosts.stream().map(h -> Endpoint.ofHost(h).host()).toList();
-            Path dir = members.clusterDir(cluster.context().clusterDir());
+            Path dir = caOptions.clusterDir(cluster.context().clusterDir());
             for (String host : names) {
                 if (new InetSocketAddress(host, 0).isUnresolved()) {
                     output.note(
@@ -126,20 +127,23 @@ final class SiteCommand {
                                     + added.word());
                 }
             }
-            CertificateAuthority issuer = members.open(cluster);
-            EscrowedFiles sealed = members.sealed(dir);
-            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
-            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(added.word(), names));
+            CertificateAuthority issuer = caOptions.open(cluster);
+            EscrowedFiles sealed = caOptions.encryptedFiles(dir);
+            InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
+            Saved<Mbr> saved = applyChange(cluster, new SiteApi.SiteChange(added.word(), names));
             StringBuilder text = new StringBuilder("Site " + added.word() + " is added. ");
-            text.append(folder ? "Copy each folder to its machine, and start it there:\n" : "");
+            text.append(
+                    writeFolders ? "Copy each folder to its machine, and start it there:\n" : "");
             List<JoinShellSnippet> lines = new ArrayList<>();
             for (NodeAddress node : saved.result().nodes(added)) {
                 JoinShellSnippet line =
-                        inviting.node(node.id(), added, node.host(), issuer, sealed, true).result();
-                if (folder) {
+                        invitations
+                                .inviteNode(node.id(), added, node.host(), issuer, sealed, true)
+                                .result();
+                if (writeFolders) {
                     text.append(
                             "  holdfast server --config "
-                                    + write(dir, node.id(), line, output)
+                                    + writeNodeFolder(dir, node.id(), line, output)
                                     + "\n");
                 } else {
                     lines.add(line);
@@ -148,7 +152,7 @@ final class SiteCommand {
             }
             text.append(
                     "The MBR has changed: put a new copy of a node's mbr.json into the safe.\n");
-            output.saved(
+            output.printSaved(
                     saved.with(new Added(SitesView.of(saved.result()), lines)), text.toString());
             return ExitCode.DONE;
         }
@@ -187,7 +191,8 @@ final class SiteCommand {
                             .filter(member -> member.site().equals(removed.word()))
                             .map(StatusView.Member::node)
                             .toList();
-            Saved<Mbr> saved = change(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
+            Saved<Mbr> saved =
+                    applyChange(cluster, new SiteApi.SiteChange(removed.word(), List.of()));
             // Derive the node ids too, since after an interrupted run the MBR no longer lists them.
             int count = removed == Site.WITNESS ? 1 : saved.result().nodes(Site.LOCAL).size();
             List<String> nodes =
@@ -208,7 +213,7 @@ final class SiteCommand {
                                     + " is removed, and its certificates are revoked. Stop it there:\n");
             nodes.forEach(
                     n -> text.append("  systemctl disable --now holdfast-server@" + n + "\n"));
-            output.saved(saved.with(SitesView.of(saved.result())), text.toString());
+            output.printSaved(saved.with(SitesView.of(saved.result())), text.toString());
             return ExitCode.DONE;
         }
     }
@@ -245,7 +250,7 @@ final class SiteCommand {
                                             lost.word(),
                                             cluster.context().operator(),
                                             confirmation.reason())));
-            output.saved(saved, GcCommand.show(saved.result()));
+            output.printSaved(saved, GcCommand.format(saved.result()));
             return ExitCode.DONE;
         }
     }

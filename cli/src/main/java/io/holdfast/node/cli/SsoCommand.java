@@ -35,14 +35,14 @@ final class SsoCommand {
         private boolean portal;
     }
 
-    private static Optional<ResourceView> recorded(ClusterClient cluster, boolean portal) {
+    private static Optional<ResourceView> findConfig(ClusterClient cluster, boolean portal) {
         return cluster.read(api -> api.resources(Resource.Type.SIGN_ON.word())).stream()
                 .filter(r -> r.name().equals(SsoConfig.name(portal)))
                 .findFirst();
     }
 
-    static ResourceView required(ClusterClient cluster, boolean portal) {
-        return recorded(cluster, portal)
+    static ResourceView requireConfig(ClusterClient cluster, boolean portal) {
+        return findConfig(cluster, portal)
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
@@ -52,15 +52,15 @@ final class SsoCommand {
                                 "See: holdfast sso set --help"));
     }
 
-    private static String text(SsoConfig provider, ClusterClient cluster, boolean portal) {
-        Stream<String> doors =
+    private static String describe(SsoConfig provider, ClusterClient cluster, boolean portal) {
+        Stream<String> baseUrls =
                 portal
-                        ? PortalCommand.addresses(cluster).stream()
+                        ? PortalCommand.urls(cluster).stream()
                         : cluster.context().nodes().stream()
                                 .map(n -> AccountToken.console(n.rest()));
         return "Users sign in at %s, where this cluster is client %s. They are identified by the claim %s.%nAllow these redirect addresses there, under the names that browsers use:%n"
                         .formatted(provider.issuer(), provider.client(), provider.nameClaim())
-                + doors.map(door -> "  " + door + SsoConfig.WAY_BACK + "\n")
+                + baseUrls.map(baseUrl -> "  " + baseUrl + SsoConfig.WAY_BACK + "\n")
                         .collect(Collectors.joining())
                 + (provider.knowsByMail()
                         ? "The provider must mark addresses as verified. By default, Entra ID and authentik do not: use --name-claim oid for the first, sub for the second.\n"
@@ -91,7 +91,7 @@ final class SsoCommand {
                 required = true,
                 paramLabel = "ID",
                 description = "This cluster's client id at the provider.")
-        private String client = "";
+        private String clientId = "";
 
         @Option(
                 names = "--secret-file",
@@ -117,21 +117,21 @@ final class SsoCommand {
                 names = "--file",
                 paramLabel = "FILE",
                 description = "The provider's CA certificate, in PEM. Default: a public one.")
-        private @Nullable Path authority;
+        private @Nullable Path caFile;
 
-        @Mixin private AudienceOption door = new AudienceOption();
+        @Mixin private AudienceOption audience = new AudienceOption();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            String pem = authority == null ? "" : Pem.text(Pem.readCertificates(authority));
+            String pem = caFile == null ? "" : Pem.text(Pem.readCertificates(caFile));
             if (pem.length() > MAX_PEM_BYTES) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        authority + " has too many certificates.",
+                        caFile + " has too many certificates.",
                         "Use a file with only the provider's CA certificate.");
             }
-            SsoConfig open = new SsoConfig(issuer, client, "", nameClaim, keyClaim, pem);
-            if (recorded(cluster, !door.portal)
+            SsoConfig open = new SsoConfig(issuer, clientId, "", nameClaim, keyClaim, pem);
+            if (findConfig(cluster, !audience.portal)
                     .filter(other -> SsoConfig.of(other.info()).isSameClient(open))
                     .isPresent()) {
                 throw new CliException(
@@ -144,23 +144,23 @@ final class SsoCommand {
                     secretFile == null
                             ? open
                             : open.withSecret(
-                                    AccountSupport.secret(secretFile),
-                                    accounts.nodesKey(),
+                                    AccountSupport.readSecret(secretFile),
+                                    accounts.nodesPublicKey(),
                                     new SecureRandom());
-            Optional<ResourceView> old = recorded(cluster, door.portal);
+            Optional<ResourceView> old = findConfig(cluster, audience.portal);
             ResourceView view =
                     ResourceView.of(
                             next.toResource(
                                     old.map(ResourceView::id).orElseGet(JobCommandSupport::newId),
-                                    door.portal),
+                                    audience.portal),
                             -1);
             Saved<ResourceView> saved = cluster.write(api -> api.putResource(view));
             boolean another =
                     old.filter(o -> !SsoConfig.of(o.info()).binding().equals(next.binding()))
                             .isPresent();
-            output.saved(
+            output.printSaved(
                     saved.with(saved.result().without(SsoConfig.SECRET)),
-                    text(next, cluster, door.portal)
+                    describe(next, cluster, audience.portal)
                             + (another
                                     ? "Users of the previous provider cannot sign in until: holdfast user set NAME --sso WHO"
                                     : ""));
@@ -174,12 +174,12 @@ final class SsoCommand {
             description = "Show the provider and the settings to enter there.",
             footer = {"", "Example: holdfast sso show --json"})
     static final class Show extends ApiCommand {
-        @Mixin private AudienceOption door = new AudienceOption();
+        @Mixin private AudienceOption audience = new AudienceOption();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView view = required(cluster, door.portal);
-            output.result(view, text(SsoConfig.of(view.info()), cluster, door.portal));
+            ResourceView view = requireConfig(cluster, audience.portal);
+            output.result(view, describe(SsoConfig.of(view.info()), cluster, audience.portal));
             return ExitCode.DONE;
         }
     }
@@ -190,12 +190,12 @@ final class SsoCommand {
             description = "Turn single sign-on off. Its users stay, and cannot sign in again.",
             footer = {"", "Example: holdfast sso remove"})
     static final class Remove extends ApiCommand {
-        @Mixin private AudienceOption door = new AudienceOption();
+        @Mixin private AudienceOption audience = new AudienceOption();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            UUID id = required(cluster, door.portal).id();
-            output.saved(
+            UUID id = requireConfig(cluster, audience.portal).id();
+            output.printSaved(
                     cluster.write(api -> api.deleteResource(id)),
                     "Single sign-on is off. Open sessions continue; to end them: holdfast user remove NAME");
             return ExitCode.DONE;

@@ -26,32 +26,32 @@ import picocli.CommandLine.Command;
         footer = {"", "Example: holdfast status"})
 final class StatusCommand extends ApiCommand {
     /** Limited because problems of one kind are repetitive. */
-    private static final int MOST = 10;
+    private static final int MAX_PROBLEMS_PER_KIND = 10;
 
     /** Above this number, clients are only counted, so that the problems do not scroll away. */
-    private static final int MOST_CLIENTS = 50;
+    private static final int MAX_CLIENTS_LISTED = 50;
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         StatusView status = cluster.read(api -> api.status());
-        output.result(status, show(status));
-        return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS;
+        output.result(status, format(status));
+        return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
     }
 
     /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
-    static String acknowledgements(StatusView s) {
+    static String formatAckPolicy(StatusView status) {
         return "Ack policy "
-                + s.ackPolicy()
-                + (s.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
+                + status.ackPolicy()
+                + (status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
                 + "; "
-                + (s.level() == null
-                        ? "level unknown here: ask the leader of site " + s.activeSite()
-                        : s.level() + CliFormat.atRisk(s.rpoAtRisk()))
+                + (status.level() == null
+                        ? "level unknown here: ask the leader of site " + status.activeSite()
+                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk()))
                 + "\n";
     }
 
     /** Returns a line like {@code Link to dr, limited to 2.0 MB/s in office hours: caught up}. */
-    static String link(LinkView link) {
+    static String formatLink(LinkView link) {
         String limit =
                 link.limit() == null
                         ? ""
@@ -75,119 +75,123 @@ final class StatusCommand extends ApiCommand {
     }
 
     /** Returns one line per problem, up to {@link #MAX_PROBLEMS_PER_KIND} of each kind. */
-    private static String needs(StatusView s) {
-        if (s.needs().isEmpty()) {
+    private static String formatProblems(StatusView status) {
+        if (status.needs().isEmpty()) {
             // For ten seconds, an unreachable site counts as a brief link failure and is not
             // reported as a problem.
             boolean heard =
-                    s.members().stream()
-                            .anyMatch(m -> m.reachable() && m.site().equals(s.activeSite()));
+                    status.members().stream()
+                            .anyMatch(m -> m.reachable() && m.site().equals(status.activeSite()));
             return heard
                     ? "Nothing needs attention.\n"
                     : "Site "
-                            + s.activeSite()
+                            + status.activeSite()
                             + ", which is active, did not answer just now: try again in ten seconds.\n";
         }
         StringBuilder text = new StringBuilder();
         // Do not report an unreachable agent again if a failed backup already does.
         Set<String> down =
-                s.needs().stream()
+                status.needs().stream()
                         .filter(n -> EndReason.AGENT_UNREACHABLE.word().equals(n.reason()))
                         .map(StatusView.Need::subject)
                         .collect(Collectors.toSet());
         Map<String, List<StatusView.Need>> kinds = new LinkedHashMap<>();
-        s.needs().stream()
+        status.needs().stream()
                 .filter(n -> !(n.kind().equals("agent-silent") && down.contains(n.subject())))
                 .forEach(n -> kinds.computeIfAbsent(n.kind(), _ -> new ArrayList<>()).add(n));
         kinds.forEach((kind, needs) -> {
             needs.stream()
-                    .limit(MOST)
+                    .limit(MAX_PROBLEMS_PER_KIND)
                     .forEach(n ->
                             text.append("! ").append(n.line().replace('\n', ' ')).append('\n'));
-            if (needs.size() > MOST) {
+            if (needs.size() > MAX_PROBLEMS_PER_KIND) {
                 text.append(
                         String.format(
                                 Locale.ROOT,
                                 "! And %s more of this kind (%s). Next: holdfast status --json%n",
-                                CliFormat.count(needs.size() - MOST),
+                                CliFormat.count(needs.size() - MAX_PROBLEMS_PER_KIND),
                                 kind));
             }
         });
         return text.toString();
     }
 
-    private static boolean has(StatusView s, String kind) {
-        return s.needs().stream().anyMatch(n -> n.kind().equals(kind));
+    private static boolean hasProblem(StatusView status, String kind) {
+        return status.needs().stream().anyMatch(n -> n.kind().equals(kind));
     }
 
-    static String show(StatusView s) {
-        StringBuilder text = new StringBuilder(needs(s)).append('\n');
+    static String format(StatusView status) {
+        StringBuilder text = new StringBuilder(formatProblems(status)).append('\n');
         text.append(
                 String.format(
                         Locale.ROOT,
                         "Cluster %s%s, mode %s: site %s %s%s%n",
-                        s.name(),
-                        Verbose.only(" (" + s.profile() + ")"),
-                        s.mode(),
-                        s.activeSite(),
-                        has(s, "waits")
+                        status.name(),
+                        Verbose.ifOn(" (" + status.profile() + ")"),
+                        status.mode(),
+                        status.activeSite(),
+                        hasProblem(status, "waits")
                                 ? "waits to be active"
-                                : has(s, "active-silent") ? "was last active" : "is active",
-                        Verbose.only(" in epoch " + s.epoch())));
-        if (s.replication().equals("NONE") && !Verbose.isOn()) {
+                                : hasProblem(status, "active-silent")
+                                        ? "was last active"
+                                        : "is active",
+                        Verbose.ifOn(" in epoch " + status.epoch())));
+        if (status.replication().equals("NONE") && !Verbose.isOn()) {
             text.append("Replication NONE: there is no second site\n");
         } else {
             text.append(
                     String.format(
                             Locale.ROOT,
                             "Replication %s%s; RPO at risk %s; %s job%s open, %s backup%s not at the other site%n",
-                            s.replication(),
-                            has(s, "active-silent")
-                                    ? " when site " + s.activeSite() + " was last heard"
-                                    : s.replicationSince() == null
+                            status.replication(),
+                            hasProblem(status, "active-silent")
+                                    ? " when site " + status.activeSite() + " was last heard"
+                                    : status.replicationSince() == null
                                             ? ""
-                                            : " since " + CliFormat.time(s.replicationSince()),
-                            CliFormat.seconds(s.rpoSeconds()),
-                            s.openJobs(),
-                            s.openJobs() == 1 ? "" : "s",
-                            s.unprotectedPieces(),
-                            s.unprotectedPieces() == 1 ? "" : "s"));
-            text.append(acknowledgements(s));
-            if (s.link() != null) {
-                text.append(link(s.link()));
+                                            : " since " + CliFormat.time(status.replicationSince()),
+                            CliFormat.seconds(status.rpoSeconds()),
+                            status.openJobs(),
+                            status.openJobs() == 1 ? "" : "s",
+                            status.unprotectedPieces(),
+                            status.unprotectedPieces() == 1 ? "" : "s"));
+            text.append(formatAckPolicy(status));
+            if (status.link() != null) {
+                text.append(formatLink(status.link()));
             }
         }
-        if (s.waiting() != null) {
-            s.waiting().forEach(some -> text.append(some.line()).append('\n'));
+        if (status.waiting() != null) {
+            status.waiting().forEach(some -> text.append(some.line()).append('\n'));
         }
         if (Verbose.isOn()) {
             text.append(
                     String.format(
                             Locale.ROOT,
                             "Asked %s (%s, %s); lineage %s, leader %s, log %d applied, %d protected%n",
-                            s.node(),
-                            s.site(),
-                            s.role(),
-                            s.lineage(),
-                            Objects.requireNonNullElse(s.leader(), "unknown"),
-                            s.appliedIndex(),
-                            s.protectedIndex()));
+                            status.node(),
+                            status.site(),
+                            status.role(),
+                            status.lineage(),
+                            Objects.requireNonNullElse(status.leader(), "unknown"),
+                            status.appliedIndex(),
+                            status.protectedIndex()));
         }
-        if (s.autoFailover() != null) {
-            text.append("Automatic failover ").append(AutoFailoverCommand.text(s)).append('\n');
+        if (status.autoFailover() != null) {
+            text.append("Automatic failover ")
+                    .append(AutoFailoverCommand.describeSetting(status))
+                    .append('\n');
         }
-        for (String note : s.notes()) {
+        for (String note : status.notes()) {
             text.append(note).append('\n');
         }
-        text.append('\n').append(NodeCommand.table(s.members()));
+        text.append('\n').append(NodeCommand.toTable(status.members()));
         CliFormat.Table stores =
                 new CliFormat.Table(
                         "STORAGE", "SITE", "STATE", ">USED", ">CHUNKS", ">FREE", ">STREAMS");
-        for (StatusView.Store store : s.stores()) {
+        for (StatusView.Store store : status.stores()) {
             stores.row(
                     store.endpoint(),
                     store.site(),
-                    !store.reachable() ? "no answer" : isDamaged(s, store) ? "DAMAGED" : "ok",
+                    !store.reachable() ? "no answer" : isDamaged(status, store) ? "DAMAGED" : "ok",
                     CliFormat.bytes(store.packBytes()),
                     CliFormat.count(store.chunks()),
                     CliFormat.bytes(store.freeBytes()),
@@ -196,7 +200,7 @@ final class StatusCommand extends ApiCommand {
         if (!stores.isEmpty()) {
             text.append('\n').append(stores);
         }
-        for (StatusView.Store store : s.stores()) {
+        for (StatusView.Store store : status.stores()) {
             StatusView.Bucket bucket = store.bucket();
             if (bucket != null) {
                 text.append(store.endpoint())
@@ -207,7 +211,7 @@ final class StatusCommand extends ApiCommand {
         }
         CliFormat.Table catalogs =
                 new CliFormat.Table("CATALOG", "SITE", "ENDPOINT", "STATE", ">BACKUPS");
-        for (StatusView.CatalogState c : s.catalogs()) {
+        for (StatusView.CatalogState c : status.catalogs()) {
             catalogs.row(
                     c.name(),
                     c.site(),
@@ -218,11 +222,11 @@ final class StatusCommand extends ApiCommand {
         if (!catalogs.isEmpty()) {
             text.append('\n').append(catalogs);
         }
-        if (s.clients().size() > MOST_CLIENTS) {
-            return text.append('\n').append(counted(s.clients())).toString();
+        if (status.clients().size() > MAX_CLIENTS_LISTED) {
+            return text.append('\n').append(summarizeClients(status.clients())).toString();
         }
         CliFormat.Table clients = new CliFormat.Table("CLIENT", "CATEGORY", "STATE", "ADDRESS", "");
-        for (StatusView.ClientState c : s.clients()) {
+        for (StatusView.ClientState c : status.clients()) {
             clients.row(
                     c.name(),
                     c.category(),
@@ -237,7 +241,7 @@ final class StatusCommand extends ApiCommand {
     }
 
     /** Returns a line like {@code 10,000 clients: 9,990 ACTIVE, 10 RETIRED}. */
-    private static String counted(List<StatusView.ClientState> clients) {
+    private static String summarizeClients(List<StatusView.ClientState> clients) {
         Map<String, Long> states = new TreeMap<>();
         clients.forEach(client -> states.merge(client.state(), 1L, Long::sum));
         return states.entrySet().stream()

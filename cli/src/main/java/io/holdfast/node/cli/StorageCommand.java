@@ -50,7 +50,7 @@ final class StorageCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<StorageView> storages = cluster.write(api -> api.storages());
-            output.result(storages, show(storages));
+            output.result(storages, formatTable(storages));
             return ExitCode.DONE;
         }
     }
@@ -78,7 +78,7 @@ final class StorageCommand {
                 required = true,
                 paramLabel = "FILE",
                 description = "The node's node.yml.")
-        private Path file = Path.of("");
+        private Path configFile = Path.of("");
 
         @Option(names = "--json", description = "Print one JSON value on stdout.")
         private boolean json;
@@ -87,11 +87,11 @@ final class StorageCommand {
 
         @Override
         public Integer call() throws IOException, ConfigException {
-            NodeConfig config = NodeConfig.load(file);
-            NodeStoreBinding own = new NodeStoreBinding(config);
-            own.giveUp(store);
+            NodeConfig config = NodeConfig.load(configFile);
+            NodeStoreBinding binding = new NodeStoreBinding(config);
+            binding.giveUp(store);
             // If the id was wrong, this fails and reports the right one.
-            own.requirePresent();
+            binding.requirePresent();
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(
                             Map.of("node", config.node(), "store", store),
@@ -132,7 +132,7 @@ final class StorageCommand {
                                             force,
                                             cluster.context().operator(),
                                             confirmation.reason())));
-            output.saved(saved, show(List.of(saved.result())));
+            output.printSaved(saved, formatTable(List.of(saved.result())));
             return ExitCode.DONE;
         }
     }
@@ -162,13 +162,13 @@ final class StorageCommand {
             while (true) {
                 try {
                     Saved<StorageView> saved = cluster.write(api -> api.storageFailback(request));
-                    output.saved(saved, show(List.of(saved.result())));
+                    output.printSaved(saved, formatTable(List.of(saved.result())));
                     return ExitCode.DONE;
                 } catch (ApiException e) {
-                    boolean later =
+                    boolean retryable =
                             e.kind() == ApiException.Kind.REFUSED
                                     || e.kind() == ApiException.Kind.UNAVAILABLE;
-                    if (!later || System.nanoTime() - deadline >= 0) {
+                    if (!retryable || System.nanoTime() - deadline >= 0) {
                         throw e;
                     }
                     Thread.sleep(1_000);
@@ -177,15 +177,15 @@ final class StorageCommand {
         }
     }
 
-    static String show(List<StorageView> storages) {
+    static String formatTable(List<StorageView> storages) {
         CliFormat.Table table =
                 new CliFormat.Table(
                         "STORAGE", "ADDRESS", "USES", "SITE", "STORE", ">CHUNKS", ">BYTES");
         StringBuilder notes = new StringBuilder();
         for (StorageView s : storages) {
-            row(table, s, s.home());
+            addRow(table, s, s.home());
             if (s.other() != null) {
-                row(table, s, s.other());
+                addRow(table, s, s.other());
             }
             if (s.since() != null) {
                 notes.append(s.device())
@@ -208,7 +208,7 @@ final class StorageCommand {
         return table.toString() + notes;
     }
 
-    private static void row(CliFormat.Table table, StorageView s, StorageView.Store store) {
+    private static void addRow(CliFormat.Table table, StorageView s, StorageView.Store store) {
         table.row(
                 s.device(),
                 s.storage(),

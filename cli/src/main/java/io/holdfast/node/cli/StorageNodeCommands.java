@@ -52,13 +52,13 @@ final class StorageNodeCommands {
         @Option(names = "--site", paramLabel = "local|dr", description = "Default: local.")
         private String site = Site.LOCAL.word();
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         @Option(
                 names = "--folder",
                 description = "Write the node's folder here instead, to be copied there.")
-        private boolean folder;
+        private boolean writeFolder;
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException, ConfigException {
@@ -71,26 +71,29 @@ final class StorageNodeCommands {
                         "Use --role storage; or see: holdfast site add --help");
             }
             Site at = Site.ofWord(site);
-            InitCommand.requireHosts("--host", List.of(host), "");
+            InitCommand.requireNoPorts("--host", List.of(host), "");
             String name = Endpoint.ofHost(host).host();
-            Path dir = members.clusterDir(cluster.context().clusterDir());
-            CertificateAuthority issuer = members.open(cluster);
-            EscrowedFiles sealed = members.sealed(dir);
-            InvitationIssuer inviting = new InvitationIssuer(cluster, validity);
+            Path dir = caOptions.clusterDir(cluster.context().clusterDir());
+            CertificateAuthority issuer = caOptions.open(cluster);
+            EscrowedFiles sealed = caOptions.encryptedFiles(dir);
+            InvitationIssuer invitations = new InvitationIssuer(cluster, validity);
             Saved<?> saved =
-                    SiteCommand.change(
+                    SiteCommand.applyChange(
                             cluster, new SiteApi.SiteChange(at.word(), List.of(name), node));
-            JoinShellSnippet line = inviting.node(node, at, name, issuer, sealed, true).result();
-            output.saved(
-                    saved.with(new Changed(node, at.word(), folder ? List.of() : List.of(line))),
+            JoinShellSnippet line =
+                    invitations.inviteNode(node, at, name, issuer, sealed, true).result();
+            output.printSaved(
+                    saved.with(
+                            new Changed(node, at.word(), writeFolder ? List.of() : List.of(line))),
                     "Storage node "
                             + node
                             + " is added to site "
                             + at.word()
                             + ". "
-                            + (folder
+                            + (writeFolder
                                     ? "Copy its folder to its machine, and start it there:\n  holdfast server --config "
-                                            + SiteCommand.Add.write(dir, node, line, output)
+                                            + SiteCommand.Add.writeNodeFolder(
+                                                    dir, node, line, output)
                                             + "\n"
                                     : line.text())
                             + "Then name it among the storages of a device; see: holdfast device set --help\n"
@@ -115,17 +118,18 @@ final class StorageNodeCommands {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            StatusView.Member member = NodeCommand.named(cluster.read(api -> api.status()), node);
+            StatusView.Member member =
+                    NodeCommand.requireMember(cluster.read(api -> api.status()), node);
             confirmation.require(
                     cluster.context().name(), "Node " + node + " is refused from then on.", output);
             Saved<?> saved =
-                    SiteCommand.change(
+                    SiteCommand.applyChange(
                             cluster, new SiteApi.SiteChange(member.site(), List.of(), node));
             RevokeSupport.revoke(
                     cluster,
                     NodeCredentialIssuer.subjects(node),
                     "node removed: " + confirmation.reason());
-            output.saved(
+            output.printSaved(
                     saved.with(new Changed(node, member.site(), List.of())),
                     "Node "
                             + node

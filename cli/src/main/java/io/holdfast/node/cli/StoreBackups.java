@@ -51,46 +51,47 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreBackups implements BackupSource {
     /** A conservative estimate of the heap needed per byte of stored cluster state. Commands run with a small heap. */
-    private static final int HEAP_PER_RECORD_BYTE = 20;
+    private static final int HEAP_PER_STATE_BYTE = 20;
 
-    private static final String SEE_BACKUPS = "See: holdfast backups --store DIR";
+    private static final String LIST_BACKUPS_HINT = "See: holdfast backups --store DIR";
 
     private final List<Path> folders = new ArrayList<>();
-    private final List<Path> temporary = new ArrayList<>();
-    private final List<String> damage = new ArrayList<>();
+    private final List<Path> tempFolders = new ArrayList<>();
+    private final List<String> damageReports = new ArrayList<>();
     private final @Nullable Path mbr;
     private final CommandOutput output;
     private final StoreSet stores;
     private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
-    private Function<CatalogRecord, RecoveryRunner.StoredFacts> known =
+    private Function<CatalogRecord, RecoveryRunner.StoredFacts> factsLookup =
             header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
 
     /** @param mbr needed only for a store that has no keys of its own */
-    StoreBackups(List<String> named, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
+    StoreBackups(
+            List<String> locations, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
             throws IOException, InterruptedException {
         this.mbr = mbr;
         this.output = output;
         try (CommandOutput.Progress progress = output.progress()) {
-            for (String store : named) {
+            for (String store : locations) {
                 progress.show("Reading the indexes of " + store);
                 folders.add(
                         BucketLocation.isLocation(store)
-                                ? fetch(bucket.settings(store))
-                                : folder(store));
+                                ? fetchIndexes(bucket.settings(store))
+                                : findStoreFolder(store));
             }
             stores = new StoreSet(folders);
-            stores.backups(damage::add)
+            stores.backups(damageReports::add)
                     .forEach(header -> headers.put(header.record().piece(), header));
         } catch (IOException | RuntimeException e) {
             deleteTemporary();
             throw e;
         }
-        damage.forEach(line -> output.note("Damage: " + line));
+        damageReports.forEach(line -> output.note("Damage: " + line));
     }
 
     /** Returns the store at a path, which may also be a node's folder or its data folder. */
-    static Path folder(String named) throws IOException {
-        Path folder = Path.of(named);
+    static Path findStoreFolder(String location) throws IOException {
+        Path folder = Path.of(location);
         UnreadableFileExplainer.requireReadable(folder);
         return Stream.of(folder, folder.resolve("store"), folder.resolve("data/store"))
                 .filter(candidate -> Files.isDirectory(candidate.resolve("packs")))
@@ -98,15 +99,15 @@ final class StoreBackups implements BackupSource {
                 .orElseThrow(() ->
                         new CliException(
                                 ExitCode.FAILED,
-                                "There is no store at " + named + ".",
+                                "There is no store at " + location + ".",
                                 "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
     }
 
     /** Downloads a bucket's indexes to a temporary folder. Frames are still read from the bucket. */
-    private Path fetch(BucketSettings settings) throws IOException, InterruptedException {
+    private Path fetchIndexes(BucketSettings settings) throws IOException, InterruptedException {
         Path folder = Files.createTempDirectory("holdfast-store-");
-        temporary.add(folder);
-        damage.addAll(
+        tempFolders.add(folder);
+        damageReports.addAll(
                 BucketRecovery.into(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
                         .problems());
         return folder;
@@ -114,11 +115,11 @@ final class StoreBackups implements BackupSource {
 
     /** Whether backups may be missing from {@link #all}. */
     boolean isDamaged() {
-        return !damage.isEmpty();
+        return !damageReports.isEmpty();
     }
 
     List<PieceView> all() {
-        return headers.values().stream().map(header -> view(header.record())).toList();
+        return headers.values().stream().map(header -> toView(header.record())).toList();
     }
 
     @Override
@@ -126,7 +127,7 @@ final class StoreBackups implements BackupSource {
         passphrase
                 .flatMap(this::openClusterState)
                 .ifPresentOrElse(
-                        facts -> known = facts,
+                        facts -> factsLookup = facts,
                         () ->
                                 output.note(
                                         "The store's cluster state is not read, so suspect and bad backups are not recognised."));
@@ -134,7 +135,7 @@ final class StoreBackups implements BackupSource {
 
     private Optional<Function<CatalogRecord, RecoveryRunner.StoredFacts>> openClusterState(
             char[] passphrase) {
-        List<Path> readable = folders.stream().filter(StoreBackups::hasStateThatFits).toList();
+        List<Path> readable = folders.stream().filter(StoreBackups::stateFitsInHeap).toList();
         Optional<StoreKeysFile> keys =
                 readable.stream()
                         .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
@@ -152,18 +153,17 @@ final class StoreBackups implements BackupSource {
                         new SecureRandom())) {
             return runner.get().backupFacts(unlocked, readable, output::note);
         } catch (IOException | WrongPassphrase | RuntimeException e) {
-            return Optional
-                    .empty(); // backups must stay readable even if the cluster state is not
+            return Optional.empty(); // backups must stay readable even if the cluster state is not
         }
     }
 
-    private static boolean hasStateThatFits(Path store) {
+    private static boolean stateFitsInHeap(Path store) {
         long bytes = store.resolve("RECORD").toFile().length();
-        return bytes > 0 && bytes < Runtime.getRuntime().maxMemory() / HEAP_PER_RECORD_BYTE;
+        return bytes > 0 && bytes < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
     }
 
-    private PieceView view(CatalogRecord record) {
-        RecoveryRunner.StoredFacts stored = known.apply(record);
+    private PieceView toView(CatalogRecord record) {
+        RecoveryRunner.StoredFacts stored = factsLookup.apply(record);
         String state = stored.facts().isEnding() ? stored.facts().state() : BackupFacts.IN_STORE;
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.keySet().removeAll(List.of(BackupFacts.UNCONFIRMED, BackupMark.FIELD));
@@ -200,14 +200,14 @@ final class StoreBackups implements BackupSource {
 
     /** The backups of the client with this name or id, newest first. @throws CliException when it has none */
     @Override
-    public List<PieceView> of(@Nullable String client) {
+    public List<PieceView> listBackups(@Nullable String client) {
         if (client == null) {
             return all();
         }
         // A renamed client's backups have several names and one id.
         Set<UUID> ids =
                 all().stream()
-                        .filter(backup -> isOf(backup, client))
+                        .filter(backup -> belongsTo(backup, client))
                         .map(PieceView::client)
                         .collect(Collectors.toSet());
         List<PieceView> own =
@@ -218,7 +218,7 @@ final class StoreBackups implements BackupSource {
         return own;
     }
 
-    private boolean isOf(PieceView backup, String client) {
+    private boolean belongsTo(PieceView backup, String client) {
         return header(backup).record().clientName().equals(client)
                 || backup.clientName().equals(client)
                 || backup.client().toString().equals(client);
@@ -226,7 +226,7 @@ final class StoreBackups implements BackupSource {
 
     private static CliException notFound(String which) {
         return new CliException(
-                ExitCode.FAILED, "The store has no backup " + which + ".", SEE_BACKUPS);
+                ExitCode.FAILED, "The store has no backup " + which + ".", LIST_BACKUPS_HINT);
     }
 
     @Override
@@ -235,20 +235,21 @@ final class StoreBackups implements BackupSource {
         String name = parts.getFirst();
         String path = parts.size() == 1 ? "" : parts.getLast();
         if (!BackupSelection.isIdPrefix(name)
-                || all().stream().anyMatch(backup -> isOf(backup, name))) {
+                || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
             try {
-                return BackupSelection.newest(name, of(name).stream(), path, at, output::note);
+                return BackupSelection.newest(
+                        name, listBackups(name).stream(), path, at, output::note);
             } catch (CliException e) {
                 throw e.exitCode() == ExitCode.FAILED
                         ? new CliException(
-                                ExitCode.FAILED, String.valueOf(e.getMessage()), SEE_BACKUPS)
+                                ExitCode.FAILED, String.valueOf(e.getMessage()), LIST_BACKUPS_HINT)
                         : e;
             }
         }
         PieceView backup =
-                BackupSelection.onlyOneBeginningWith(name, all().stream())
+                BackupSelection.findUniqueByPrefix(name, all().stream())
                         .orElseThrow(() -> notFound(name + ", and no client of that name"));
-        return BackupSelection.named(backup, name, at).at(path);
+        return BackupSelection.ofExplicitId(backup, name, at).withPath(path);
     }
 
     @Override
@@ -277,10 +278,10 @@ final class StoreBackups implements BackupSource {
                     "The store has no key of this backup: its file KEYS is missing, or no node newer than release 0.2 has opened it.",
                     "Add --mbr FILE, a copy of any node's mbr.json.");
         }
-        return fromClusterState(domain, mbr, passphrase);
+        return keyFromClusterState(domain, mbr, passphrase);
     }
 
-    private RecoveryKey fromClusterState(UUID domain, Path mbrFile, char[] passphrase)
+    private RecoveryKey keyFromClusterState(UUID domain, Path mbrFile, char[] passphrase)
             throws IOException, WrongPassphrase {
         try (UnlockedMbr keys =
                 UnlockedMbr.open(mbrFile, passphrase, InstantSource.system(), new SecureRandom())) {
@@ -301,7 +302,7 @@ final class StoreBackups implements BackupSource {
     }
 
     private void deleteTemporary() throws IOException {
-        for (Path folder : temporary) {
+        for (Path folder : tempFolders) {
             ClusterFolderLayout.delete(folder);
         }
     }

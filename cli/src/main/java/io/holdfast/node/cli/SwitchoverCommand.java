@@ -29,10 +29,10 @@ import picocli.CommandLine.Option;
         })
 final class SwitchoverCommand extends ApiCommand {
     private static final Duration MAX_API_WAIT = Duration.ofMinutes(1);
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     @Option(names = "--to", required = true, paramLabel = "SITE", description = "local or dr.")
-    private String to = "";
+    private String targetSite = "";
 
     @Option(
             names = "--drain",
@@ -43,7 +43,7 @@ final class SwitchoverCommand extends ApiCommand {
                 "How long running jobs are waited for before they are checkpointed, 0s to 15m.",
                 "Default: ${DEFAULT-VALUE}."
             })
-    private Duration drain = Duration.ZERO;
+    private Duration drainTimeout = Duration.ZERO;
 
     @Option(
             names = "--barrier",
@@ -54,20 +54,20 @@ final class SwitchoverCommand extends ApiCommand {
                 "How long the other site may take to catch up, 1s to 10m; then the switchover is",
                 "rolled back. Default: ${DEFAULT-VALUE}."
             })
-    private Duration barrier = Duration.ZERO;
+    private Duration barrierTimeout = Duration.ZERO;
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        Site site = Site.ofWord(to);
+        Site site = Site.ofWord(targetSite);
         if (site == Site.WITNESS) {
             throw new CliException(
                     ExitCode.USAGE, "The witness cannot be active.", "Use --to local or --to dr.");
         }
         UUID operation = JobCommandSupport.newId();
-        int drainSeconds = Math.toIntExact(drain.toSeconds());
-        int barrierSeconds = Math.toIntExact(barrier.toSeconds());
+        int drainSeconds = Math.toIntExact(drainTimeout.toSeconds());
+        int barrierSeconds = Math.toIntExact(barrierTimeout.toSeconds());
         // Validate the arguments before asking for confirmation.
         var _ =
                 new Requests.Switchover(
@@ -91,10 +91,10 @@ final class SwitchoverCommand extends ApiCommand {
         FailoverProgressPrinter steps = new FailoverProgressPrinter(operation, output);
         SwitchoverView view =
                 cluster.write(api ->
-                        steps.tellDuring(
+                        steps.runWithProgress(
                                 api, () -> api.switchover(request), SwitchoverView::steps));
         awaitApi(cluster, site, output);
-        output.result(view, FailoverPrinter.show(view));
+        output.result(view, FailoverPrinter.format(view));
         return ExitCode.DONE;
     }
 
@@ -104,7 +104,8 @@ final class SwitchoverCommand extends ApiCommand {
                 cluster.context().nodes().stream().filter(node -> node.site() == site).toList();
         long began = System.nanoTime();
         while (!nodes.isEmpty()
-                && cluster.look(nodes).stream().noneMatch(ClusterClient.NodeHealth::answered)) {
+                && cluster.rankByHealth(nodes).stream()
+                        .noneMatch(ClusterClient.NodeHealth::answered)) {
             if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
                 output.note(
                         "Site "
@@ -112,7 +113,7 @@ final class SwitchoverCommand extends ApiCommand {
                                 + " is active, but its API does not answer here. See: holdfast status");
                 return;
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 }

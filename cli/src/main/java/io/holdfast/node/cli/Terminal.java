@@ -15,7 +15,7 @@ interface Terminal {
     /** Returns this process's terminal, if it is interactive. A command that runs inside a server gets a substitute instead. */
     @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal.
     static Optional<Terminal> find() {
-        if (InServerCommandRunner.isCurrent()) {
+        if (InServerCommandRunner.isInServer()) {
             return Optional.of(InServerCommandRunner.terminal());
         }
         Console console = System.console();

@@ -14,7 +14,7 @@ final class TimeOptions {
     private TimeOptions() {}
 
     /** {@link #latestBackupTime} in epoch microseconds, by this machine's clock and zone. */
-    static long micros(String text, long... backupMicros) {
+    static long latestBackupMicros(String text, long... backupMicros) {
         List<Instant> backups =
                 Arrays.stream(backupMicros)
                         .mapToObj(micros -> Instant.EPOCH.plus(micros, ChronoUnit.MICROS))
@@ -30,7 +30,7 @@ final class TimeOptions {
      * @param backups the backup times, used to disambiguate a local time that occurs twice when summer time ends
      */
     static Instant latestBackupTime(String text, Instant now, ZoneId zone, List<Instant> backups) {
-        TimeParser.Span span = span(text, now, zone);
+        TimeParser.Span span = parseSpan(text, now, zone);
         return Stream.of(span, span.repeated())
                 .filter(one -> backups.stream().anyMatch(one::contains))
                 .findFirst()
@@ -40,16 +40,16 @@ final class TimeOptions {
 
     /** Parses a point in time. A date alone means the end of that day. */
     static Instant parse(String text, Instant now, ZoneId zone) {
-        TimeParser.Span span = span(text, now, zone);
+        TimeParser.Span span = parseSpan(text, now, zone);
         return span.isDay() ? span.last() : span.first();
     }
 
     /** Parses a point in time. A date alone means the start of that day. */
     static Instant parseStart(String text, Instant now, ZoneId zone) {
-        return span(text, now, zone).first();
+        return parseSpan(text, now, zone).first();
     }
 
-    private static TimeParser.Span span(String text, Instant now, ZoneId zone) {
+    private static TimeParser.Span parseSpan(String text, Instant now, ZoneId zone) {
         try {
             return TimeParser.parse(text, now, zone);
         } catch (FormatException e) {

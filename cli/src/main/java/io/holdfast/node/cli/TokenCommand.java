@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast token add grafana --role viewer"})
 final class TokenCommand {
-    private static String account(String name) {
+    private static String accountName(String name) {
         return name.startsWith(UserAccount.TOKEN_PREFIX) ? name : UserAccount.TOKEN_PREFIX + name;
     }
 
@@ -55,58 +55,59 @@ final class TokenCommand {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                description = AccountSupport.ROLES)
+                description = AccountSupport.ROLES_HELP)
         private String role = "";
 
         @Option(
                 names = "--valid",
                 paramLabel = "TIME",
                 description = "Validity; at most 730d. Default: 90d.")
-        private String valid = "90d";
+        private String validFor = "90d";
 
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Rights rights = Rights.parse(role);
-            OperatorCommand.noteEmptyScopes(cluster, rights, output);
-            Duration life = TimeSpan.parse(valid);
-            if (!life.isPositive() || life.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
+            OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
+            Duration validity = TimeSpan.parse(validFor);
+            if (!validity.isPositive()
+                    || validity.compareTo(ClusterFolderCreator.MEMBER_VALIDITY) > 0) {
                 throw new CliException(
                         ExitCode.USAGE,
-                        "A token cannot be valid for " + valid + ".",
+                        "A token cannot be valid for " + validFor + ".",
                         "Give --valid a time of at most 730d.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
-            accounts.requireFree(account(name));
+            accounts.requireAvailableName(accountName(name));
             AccountSupport.Fresh fresh =
-                    accounts.fresh(
-                            account(name),
+                    accounts.createWithNewKey(
+                            accountName(name),
                             Optional.empty(),
-                            members.open(cluster).giving(rights),
-                            life);
+                            caOptions.open(cluster).giving(rights),
+                            validity);
             SecureRandom random = new SecureRandom();
-            AccountToken pass = new AccountToken(fresh.account().id(), SealingKey.random(random));
+            AccountToken token = new AccountToken(fresh.account().id(), SealingKey.random(random));
             Saved<AccountView> saved =
                     accounts.add(
                             fresh.account()
-                                    .underToken(pass, fresh.wallet().withoutShares(), random));
+                                    .underToken(token, fresh.secrets().withoutShares(), random));
             Moment until = saved.result().until();
-            String api = AccountToken.console(accounts.best()) + "/api/v1";
-            output.saved(
+            String api = AccountToken.console(accounts.preferredEndpoint()) + "/api/v1";
+            output.printSaved(
                     saved.with(
                             new TreeMap<>(
                                     Map.of(
                                             "name",
-                                            account(name),
+                                            accountName(name),
                                             "token",
-                                            pass.print(),
+                                            token.print(),
                                             "until",
                                             until,
                                             "api",
                                             api))),
                     "This token is %s until %s. It is shown only now:%n%n  %s%n%nSend it in the header 'Authorization: Bearer TOKEN', as to %s/status"
-                            .formatted(rights.title(), CliFormat.time(until), pass.print(), api));
+                            .formatted(rights.title(), CliFormat.time(until), token.print(), api));
             return ExitCode.DONE;
         }
     }
@@ -120,7 +121,7 @@ final class TokenCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<AccountView> tokens = new AccountSupport(cluster).tokens();
-            output.result(tokens, AccountSupport.table("token", tokens));
+            output.result(tokens, AccountSupport.formatTable("token", tokens));
             return ExitCode.DONE;
         }
     }
@@ -139,12 +140,13 @@ final class TokenCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             AccountSupport accounts = new AccountSupport(cluster);
-            AccountView token = AccountSupport.named(accounts.tokens(), "token", account(name));
+            AccountView token =
+                    AccountSupport.requireNamed(accounts.tokens(), "token", accountName(name));
             confirmation.require(
                     cluster.context().name(),
                     "Scripts that use " + token.name() + " will be refused.",
                     output);
-            output.saved(
+            output.printSaved(
                     accounts.remove(token, confirmation.reason()), "Revoked " + token.name() + ".");
             return ExitCode.DONE;
         }

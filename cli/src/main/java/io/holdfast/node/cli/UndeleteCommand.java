@@ -29,7 +29,7 @@ final class UndeleteCommand extends ApiCommand {
             arity = "0..*",
             paramLabel = "ID",
             description = "Ids of backups and holds, as listed.")
-    private List<ShortId> typed = List.of();
+    private List<ShortId> shortIds = List.of();
 
     @Option(names = "--all", description = "Undelete everything listed, e.g. after a compromise.")
     private boolean all;
@@ -43,63 +43,65 @@ final class UndeleteCommand extends ApiCommand {
 
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
-        if (all && !typed.isEmpty()) {
+        if (all && !shortIds.isEmpty()) {
             throw new CliException(
                     ExitCode.USAGE, "--all cannot be combined with ids.", "Leave one of them out.");
         }
-        if (typed.isEmpty()) {
+        if (shortIds.isEmpty()) {
             List<EndingView> endings = cluster.read(api -> api.endings());
             if (all && !endings.isEmpty()) {
-                return takeBack(cluster, output, endings.stream().map(EndingView::id).toList());
+                return undelete(cluster, output, endings.stream().map(EndingView::id).toList());
             }
             output.result(
                     endings,
-                    endings.isEmpty() ? "Nothing is pending deletion." : show(endings, "ENDS"));
+                    endings.isEmpty()
+                            ? "Nothing is pending deletion."
+                            : formatTable(endings, "ENDS"));
             return ExitCode.DONE;
         }
         List<UUID> ids =
-                typed.stream()
+                shortIds.stream()
                         .map(id ->
-                                id.among(
+                                id.resolve(
                                         "ending",
                                         "holdfast undelete",
                                         () ->
                                                 cluster.read(api -> api.endings()).stream()
                                                         .map(EndingView::id)))
                         .toList();
-        return takeBack(cluster, output, ids);
+        return undelete(cluster, output, ids);
     }
 
     /** Undeletes in batches. If a batch fails, the earlier ones remain in effect. */
-    private int takeBack(ClusterClient cluster, CommandOutput output, List<UUID> ids) {
-        List<EndingView> stay = new ArrayList<>();
+    private int undelete(ClusterClient cluster, CommandOutput output, List<UUID> ids) {
+        List<EndingView> undeleted = new ArrayList<>();
         List<UUID> left = ids;
         Saved<List<EndingView>> saved;
         do {
-            List<UUID> some = left.subList(0, Math.min(left.size(), Requests.MAX_EXPIRING));
+            List<UUID> batch = left.subList(0, Math.min(left.size(), Requests.MAX_EXPIRING));
             saved =
                     cluster.write(api ->
                             api.takeBack(
                                     new Requests.TakeBack(
-                                            some, cluster.context().operator(), reason)));
-            stay.addAll(saved.result());
-            left = left.subList(some.size(), left.size());
+                                            batch, cluster.context().operator(), reason)));
+            undeleted.addAll(saved.result());
+            left = left.subList(batch.size(), left.size());
             if (!left.isEmpty()) {
-                output.note(stay.size() + " of " + ids.size() + " are undeleted.");
+                output.note(undeleted.size() + " of " + ids.size() + " are undeleted.");
             }
         } while (!left.isEmpty());
-        output.saved(
-                saved.with(stay),
+        output.printSaved(
+                saved.with(undeleted),
                 "Undeleted:\n"
-                        + show(stay, "WOULD HAVE ENDED")
-                        + (stay.stream().anyMatch(one -> one.who().equals("retention"))
+                        + formatTable(undeleted, "WOULD HAVE ENDED")
+                        + (undeleted.stream().anyMatch(one -> one.who().equals("retention"))
                                 ? "Backups expired by retention are now on hold; see: holdfast hold list\n"
                                 : ""));
         return ExitCode.DONE;
     }
 
-    private static String show(List<EndingView> endings, String when) {
-        CliFormat.Table table = new CliFormat.Table("ID", "WHAT", when, "BY", "REASON");
+    private static String formatTable(List<EndingView> endings, String timeHeader) {
+        CliFormat.Table table = new CliFormat.Table("ID", "WHAT", timeHeader, "BY", "REASON");
         for (EndingView one : endings) {
             table.row(
                     one.id().toString(),

@@ -9,12 +9,12 @@ import picocli.CommandLine.Option;
 
 /** The option by which an administrator lets agents use a key that DR does not have yet. */
 final class UnprotectedKeyOption {
-    static final String RISK =
+    static final String RISK_WARNING =
             "If DR takes over without the new keys, it cannot back up these clients until they are enrolled again.";
 
     @Option(
             names = "--accept-unprotected-key",
-            description = "Let agents use their new key before DR has it. " + RISK)
+            description = "Let agents use their new key before DR has it. " + RISK_WARNING)
     private boolean accepted;
 
     /** Refuses a change of keys that would stop backups until DR is back. */
@@ -28,13 +28,13 @@ final class UnprotectedKeyOption {
             throw new CliException(
                     ExitCode.REFUSED,
                     "DR is unreachable, and would not get the new keys; nothing was changed. "
-                            + RISK,
+                            + RISK_WARNING,
                     "Repeat this when DR is back, or add --accept-unprotected-key.");
         }
     }
 
     /** Marks a client's dedup domain move as waiting for DR, unless the risk is accepted. */
-    Resource mark(Resource moved) {
+    Resource markPending(Resource moved) {
         return DedupDomainMoveFields.withPending(moved, !accepted);
     }
 }

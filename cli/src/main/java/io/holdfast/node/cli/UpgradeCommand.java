@@ -42,13 +42,13 @@ final class UpgradeCommand extends ApiCommand {
                         status.members(),
                         status.activeSite(),
                         status.replication(),
-                        status.openJobs() - walJobs(cluster, status));
-        output.result(plan, show(plan));
+                        status.openJobs() - countWalJobs(cluster, status));
+        output.result(plan, format(plan));
         return plan.obstacles().isEmpty() ? ExitCode.DONE : ExitCode.REFUSED;
     }
 
     /** WAL jobs do not block an upgrade: they run back to back, and lose nothing in a restart. */
-    private static int walJobs(ClusterClient cluster, StatusView status) {
+    private static int countWalJobs(ClusterClient cluster, StatusView status) {
         var open = new Requests.JobFilter(null, JobView.State.OPEN, status.openJobs());
         return status.openJobs() == 0
                 ? 0
@@ -58,7 +58,7 @@ final class UpgradeCommand extends ApiCommand {
                                 .count();
     }
 
-    private static String show(UpgradePlan plan) {
+    private static String format(UpgradePlan plan) {
         CliFormat.Table table = new CliFormat.Table("NODE", "SITE", "RUNS");
         plan.nodes()
                 .forEach(n ->

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nullable String next) {
     /** The only release whose status reports no version. */
-    private static final Release SILENT = new Release(0, 1, 0);
+    private static final Release UNVERSIONED_RELEASE = new Release(0, 1, 0);
 
     /**
      * A node's upgrade state.
@@ -49,14 +49,14 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
                         .thenComparing(Member::leader)
                         .thenComparing(Member::node);
         for (Member member : members.stream().sorted(order).toList()) {
-            Optional<Release> runs = release(member);
+            Optional<Release> runs = runningRelease(member);
             nodes.add(
                     new Node(
                             member.node(),
                             member.site(),
                             runs.map(Release::toString).orElse(null),
                             runs.equals(Optional.of(target))));
-            obstacle(member, target, oldest)
+            findObstacle(member, target, oldest)
                     .ifPresent(why -> obstacles.add("Node " + member.node() + " " + why));
         }
         Optional<String> next = nodes.stream().filter(n -> !n.done()).map(Node::node).findFirst();
@@ -78,18 +78,20 @@ record UpgradePlan(String target, List<Node> nodes, List<String> obstacles, @Nul
                 obstacles.isEmpty() ? next.orElse(null) : null);
     }
 
-    private static Optional<Release> release(Member member) {
+    private static Optional<Release> runningRelease(Member member) {
         if (!member.reachable()) {
             return Optional.empty();
         }
-        return member.version() == null ? Optional.of(SILENT) : Release.parse(member.version());
+        return member.version() == null
+                ? Optional.of(UNVERSIONED_RELEASE)
+                : Release.parse(member.version());
     }
 
-    private static Optional<String> obstacle(Member member, Release target, Release oldest) {
+    private static Optional<String> findObstacle(Member member, Release target, Release oldest) {
         if (!member.reachable()) {
             return Optional.of("does not answer. Start it, or wait for it: holdfast status");
         }
-        Release runs = release(member).orElse(null);
+        Release runs = runningRelease(member).orElse(null);
         if (runs == null) {
             return Optional.of(
                     "runs a version that this program cannot read. Run the check with that version.");

@@ -52,12 +52,12 @@ final class UserCommand {
                 paramLabel = "WHO",
                 description =
                         "Sign in with this single sign-on identity instead of a password. See: holdfast sso set.")
-        private @Nullable String who;
+        private @Nullable String ssoIdentity;
 
         @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
 
         /** Encrypts a new account's key under the chosen credential, saves the account, and prints how to sign in. */
-        int give(
+        int saveWithCredential(
                 AccountSupport.Fresh fresh,
                 ClusterClient cluster,
                 AccountSupport accounts,
@@ -68,26 +68,31 @@ final class UserCommand {
             UserAccount account = fresh.account();
             boolean isOwner = account.isOwner();
 
-            String door =
+            String signInUrl =
                     isOwner
-                            ? PortalCommand.address(cluster)
-                            : AccountToken.console(accounts.best());
+                            ? PortalCommand.defaultUrl(cluster)
+                            : AccountToken.console(accounts.preferredEndpoint());
             Map<String, Object> result = new LinkedHashMap<>();
             result.put("user", account.name());
-            result.put(isOwner ? "portal" : "console", door);
-            String text = "Sign in at " + door;
-            if (who != null) {
-                String person = who;
-                SsoConfig provider = provider(cluster, accounts, account.name(), person, isOwner);
+            result.put(isOwner ? "portal" : "console", signInUrl);
+            String text = "Sign in at " + signInUrl;
+            if (ssoIdentity != null) {
+                String person = ssoIdentity;
+                SsoConfig provider =
+                        requireProvider(cluster, accounts, account.name(), person, isOwner);
                 if (provider.keyClaim().isEmpty()) {
                     account =
                             provider.lock(
-                                    account, person, fresh.wallet(), accounts.nodesKey(), random);
+                                    account,
+                                    person,
+                                    fresh.secrets(),
+                                    accounts.nodesPublicKey(),
+                                    random);
                     text +=
                             "\nThe nodes can open this account: whoever steals one can act as this user. See --key-claim in: holdfast sso set --help";
                 } else {
                     SealingKey claimed = SealingKey.random(random);
-                    account = provider.lock(account, person, fresh.wallet(), claimed, random);
+                    account = provider.lock(account, person, fresh.secrets(), claimed, random);
                     result.put("claim", claimed.print());
                     text +=
                             " once the provider sends this as the user's claim "
@@ -97,7 +102,7 @@ final class UserCommand {
                                     + "\n\n";
                 }
             } else if (passwordFile != null) {
-                String password = AccountSupport.secret(passwordFile);
+                String password = AccountSupport.readSecret(passwordFile);
                 UserAccount.weakness(account.name(), password)
                         .ifPresent(why -> {
                             throw new CliException(
@@ -105,27 +110,30 @@ final class UserCommand {
                         });
                 account =
                         account.underPassword(
-                                password, fresh.wallet(), SealingKey.random(random), random);
+                                password, fresh.secrets(), SealingKey.random(random), random);
             } else {
-                AccountToken pass = new AccountToken(account.id(), SealingKey.random(random));
+                AccountToken token = new AccountToken(account.id(), SealingKey.random(random));
                 account =
                         account.underLink(
-                                pass, accounts.now().plus(validity.time()), fresh.wallet(), random);
-                result.put("link", pass.link(door));
+                                token,
+                                accounts.now().plus(validity.duration()),
+                                fresh.secrets(),
+                                random);
+                result.put("link", token.link(signInUrl));
                 text =
                         "Give this link to that person alone, to choose a password. It works once, within "
-                                + TimeSpan.of(validity.time())
+                                + TimeSpan.of(validity.duration())
                                 + ":\n\n  "
-                                + pass.link(door)
+                                + token.link(signInUrl)
                                 + "\n\n";
             }
             Saved<AccountView> saved = write.apply(account);
             result.put("rights", saved.result().rights());
-            output.saved(saved.with(result), is(saved.result()) + " " + text);
+            output.printSaved(saved.with(result), describeRole(saved.result()) + " " + text);
             return ExitCode.DONE;
         }
 
-        private SsoConfig provider(
+        private SsoConfig requireProvider(
                 ClusterClient cluster,
                 AccountSupport accounts,
                 String name,
@@ -147,11 +155,11 @@ final class UserCommand {
                         "Another user signs in as " + person + ".",
                         "See: holdfast user list --json");
             }
-            return SsoConfig.of(SsoCommand.required(cluster, isOwner).info());
+            return SsoConfig.of(SsoCommand.requireConfig(cluster, isOwner).info());
         }
     }
 
-    private static String is(AccountView user) {
+    private static String describeRole(AccountView user) {
         return "User " + user.name() + " is " + Rights.parse(user.rights()).title() + ".";
     }
 
@@ -172,21 +180,21 @@ final class UserCommand {
                 names = "--role",
                 required = true,
                 paramLabel = "ROLE",
-                description = AccountSupport.ROLES)
+                description = AccountSupport.ROLES_HELP)
         private String role = "";
 
-        @Mixin private CredentialOptions opening = new CredentialOptions();
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private CredentialOptions credentialOptions = new CredentialOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Rights rights = Rights.parse(role);
-            OperatorCommand.noteEmptyScopes(cluster, rights, output);
+            OperatorCommand.warnOfEmptyScopes(cluster, rights, output);
             AccountSupport accounts = new AccountSupport(cluster);
-            accounts.requireFree(name);
-            CertificateAuthority issuer = members.open(cluster).giving(rights);
-            return opening.give(
-                    accounts.fresh(
+            accounts.requireAvailableName(name);
+            CertificateAuthority issuer = caOptions.open(cluster).giving(rights);
+            return credentialOptions.saveWithCredential(
+                    accounts.createWithNewKey(
                             name, Optional.empty(), issuer, ClusterFolderCreator.MEMBER_VALIDITY),
                     cluster,
                     accounts,
@@ -205,7 +213,7 @@ final class UserCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast user list.")
         private String name = "";
 
-        @Option(names = "--role", paramLabel = "ROLE", description = AccountSupport.ROLES)
+        @Option(names = "--role", paramLabel = "ROLE", description = AccountSupport.ROLES_HELP)
         private @Nullable String role;
 
         @Option(
@@ -214,34 +222,38 @@ final class UserCommand {
                         "Make a new key: password, second factor and all sessions end. --password-file and --sso do that, too.")
         private boolean reset;
 
-        @Mixin private CredentialOptions opening = new CredentialOptions();
-        @Mixin private MemberCaOptions members = new MemberCaOptions();
+        @Mixin private CredentialOptions credentialOptions = new CredentialOptions();
+        @Mixin private MemberCaOptions caOptions = new MemberCaOptions();
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            boolean anew = reset || opening.passwordFile != null || opening.who != null;
+            boolean needsNewKey =
+                    reset
+                            || credentialOptions.passwordFile != null
+                            || credentialOptions.ssoIdentity != null;
             Optional<Rights> wanted = Optional.ofNullable(role).map(Rights::parse);
-            if (!anew && wanted.isEmpty()) {
+            if (!needsNewKey && wanted.isEmpty()) {
                 throw new CliException(
                         ExitCode.USAGE, "Nothing is to be changed.", "Give --role or --reset.");
             }
             AccountSupport accounts = new AccountSupport(cluster);
-            wanted.ifPresent(rights -> OperatorCommand.noteEmptyScopes(cluster, rights, output));
+            wanted.ifPresent(rights -> OperatorCommand.warnOfEmptyScopes(cluster, rights, output));
             AccountView old =
-                    AccountSupport.named(
-                            accounts.called(name).stream()
+                    AccountSupport.requireNamed(
+                            accounts.findByName(name).stream()
                                     .filter(a -> a.way() != AccountView.Way.TOKEN)
                                     .toList(),
                             "user",
                             name);
-            CertificateAuthority opened = members.open(cluster);
+            CertificateAuthority opened = caOptions.open(cluster);
             CertificateAuthority issuer =
                     opened.giving(
                             wanted.orElseGet(() ->
-                                    CertifiedRights.orNone(AccountSupport.proved(old, opened))));
-            if (anew) {
-                return opening.give(
-                        accounts.fresh(
+                                    CertifiedRights.orNone(
+                                            AccountSupport.verifiedCertificate(old, opened))));
+            if (needsNewKey) {
+                return credentialOptions.saveWithCredential(
+                        accounts.createWithNewKey(
                                 name,
                                 Optional.of(old),
                                 issuer,
@@ -254,14 +266,17 @@ final class UserCommand {
             // A portal has seen an owner's password and sessions, so these must never gain console
             // rights.
             if (wanted.orElseThrow().isOwner()
-                    != CertifiedRights.orNone(AccountSupport.proved(old, opened)).isOwner()) {
+                    != CertifiedRights.orNone(AccountSupport.verifiedCertificate(old, opened))
+                            .isOwner()) {
                 throw new CliException(
                         ExitCode.USAGE,
                         "A user who moves between portal and console needs a new password; nothing was done.",
                         "Add --reset.");
             }
-            Saved<AccountView> saved = accounts.replace(old, accounts.certifiedAnew(old, issuer));
-            output.saved(saved, is(saved.result()) + " This also applies to open sessions.");
+            Saved<AccountView> saved =
+                    accounts.replace(old, accounts.reissueCertificate(old, issuer));
+            output.printSaved(
+                    saved, describeRole(saved.result()) + " This also applies to open sessions.");
             return ExitCode.DONE;
         }
     }
@@ -275,7 +290,7 @@ final class UserCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             List<AccountView> users = new AccountSupport(cluster).users();
-            output.result(users, AccountSupport.table("user", users));
+            output.result(users, AccountSupport.formatTable("user", users));
             return ExitCode.DONE;
         }
     }
@@ -294,25 +309,25 @@ final class UserCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             AccountSupport accounts = new AccountSupport(cluster);
-            AccountView user = AccountSupport.named(accounts.users(), "user", name);
+            AccountView user = AccountSupport.requireNamed(accounts.users(), "user", name);
             confirmation.require(
                     cluster.context().name(),
                     "User " + name + " will be signed out and removed.",
                     output);
-            List<String> made =
+            List<String> createdByUser =
                     Stream.concat(accounts.users().stream(), accounts.tokens().stream())
                             .filter(a -> a.by().equals(name) && !a.equals(user))
                             .map(AccountView::name)
                             .toList();
-            output.saved(
+            output.printSaved(
                     accounts.remove(user, confirmation.reason()),
                     "User "
                             + name
                             + " is removed."
-                            + (made.isEmpty()
+                            + (createdByUser.isEmpty()
                                     ? ""
                                     : " Created by that user and still valid: "
-                                            + String.join(", ", made)
+                                            + String.join(", ", createdByUser)
                                             + "."));
             return ExitCode.DONE;
         }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 final class VendorCommands {
     private VendorCommands() {}
 
-    private static String vendor(String name) {
+    private static String requireValidName(String name) {
         return PackageManifest.name(new JsonView(Json.of(name), "vendor " + name));
     }
 
@@ -86,15 +86,15 @@ final class VendorCommands {
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Path path = Objects.requireNonNull(file);
             String vendor =
-                    vendor(
+                    requireValidName(
                             name != null
                                     ? name
                                     : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
             List<PublicKey> keys = publicKeys(path, TextFiles.decode(InputFiles.read(path)));
             MethodStatementClient repository = new MethodStatementClient(cluster);
-            boolean drops = !keys.containsAll(repository.keys(vendor));
+            boolean drops = !keys.containsAll(repository.trustedKeys(vendor));
             Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
-            output.saved(
+            output.printSaved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor "
                             + vendor
@@ -136,7 +136,7 @@ final class VendorCommands {
                             + ", and backups that need them will fail.",
                     output);
             Saved<VendorTrustStatement> saved = repository.trust(name, List.of());
-            output.saved(
+            output.printSaved(
                     saved.with(MethodCommand.Vendor.of(saved.result(), null)),
                     "Vendor " + name + " is no longer trusted.");
             return ExitCode.DONE;
@@ -150,13 +150,13 @@ final class VendorCommands {
 
         @Spec private CommandSpec spec = CommandSpec.create();
 
-        int done(Map<String, String> result, String text) {
+        int printResult(Map<String, String> result, String text) {
             new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
                     .result(new TreeMap<>(result), text);
             return ExitCode.DONE;
         }
 
-        static void requireNew(Path file) {
+        static void requireAbsent(Path file) {
             if (Files.exists(file)) {
                 throw new CliException(
                         ExitCode.FAILED, file + " already exists.", "Move it away first.");
@@ -182,15 +182,15 @@ final class VendorCommands {
 
         @Override
         public Integer call() throws IOException {
-            Path secret = dir.resolve(vendor(name) + ".key");
+            Path secret = dir.resolve(requireValidName(name) + ".key");
             Path open = dir.resolve(name + ".pem");
-            requireNew(secret);
-            requireNew(open);
+            requireAbsent(secret);
+            requireAbsent(open);
             KeyPair pair = VendorKeys.generate();
             Pem.writeKey(secret, pair.getPrivate());
             DurableFile.write(open, VendorKeys.pem(pair.getPublic()).getBytes(UTF_8));
             String fingerprint = VendorKeys.fingerprint(pair.getPublic());
-            return done(
+            return printResult(
                     Map.of(
                             "key",
                             secret.toString(),
@@ -251,7 +251,7 @@ final class VendorCommands {
                     out != null
                             ? out
                             : Path.of(manifest.name() + "-" + manifest.version() + ".zip");
-            requireNew(file);
+            requireAbsent(file);
             if (file.toAbsolutePath().normalize().startsWith(dir.toAbsolutePath().normalize())) {
                 throw new CliException(
                         ExitCode.USAGE,
@@ -278,7 +278,7 @@ final class VendorCommands {
                     Files.deleteIfExists(file);
                 }
             }
-            return done(
+            return printResult(
                     Map.of("file", file.toString(), "sha256", JoinToken.digest(file)),
                     "Wrote "
                             + file

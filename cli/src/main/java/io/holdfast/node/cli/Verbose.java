@@ -18,7 +18,7 @@ final class Verbose {
     }
 
     /** Returns the text if {@code --verbose} is on, or else an empty string. */
-    static String only(String internals) {
+    static String ifOn(String internals) {
         return isOn() ? internals : "";
     }
 }

@@ -32,8 +32,8 @@ import picocli.CommandLine.Option;
         })
 final class VerifyCommand extends ApiCommand {
     private static final long POLL_MILLIS = 500;
-    private static final long PATIENCE_NANOS = 30_000_000_000L;
-    private static final int SHOWN = 20;
+    private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
+    private static final int MAX_BACKUPS_LISTED = 20;
 
     @Option(
             names = "--heal",
@@ -51,12 +51,12 @@ final class VerifyCommand extends ApiCommand {
         Requests.Verify request =
                 new Requests.Verify(
                         JobCommandSupport.newId(),
-                        piece == null ? null : piece.piece(cluster),
+                        piece == null ? null : piece.resolveBackup(cluster),
                         heal);
         VerificationView view = new VerificationView(List.of());
         try (CommandOutput.Progress progress = output.progress()) {
-            long heard = System.nanoTime();
-            while (System.nanoTime() - heard < PATIENCE_NANOS) {
+            long lastActivity = System.nanoTime();
+            while (System.nanoTime() - lastActivity < IDLE_TIMEOUT_NANOS) {
                 try {
                     VerificationView now = cluster.write(api -> api.verify(request));
                     view = now;
@@ -66,22 +66,22 @@ final class VerifyCommand extends ApiCommand {
                     // The timeout for an unreachable store runs only while no other store is
                     // verifying.
                     if (now.stores().stream().anyMatch(s -> !s.ended() && s.problem() == null)) {
-                        heard = System.nanoTime();
+                        lastActivity = System.nanoTime();
                     }
-                    progress.show(line(now));
+                    progress.show(progressLine(now));
                 } catch (ApiException e) {
-                    if (view.stores().isEmpty() || isFinal(e)) {
+                    if (view.stores().isEmpty() || isPermanent(e)) {
                         throw e;
                     }
                 }
                 Thread.sleep(POLL_MILLIS);
             }
         }
-        output.result(view, show(view, heal));
+        output.result(view, format(view, heal));
         return exitCode(view);
     }
 
-    private static boolean isFinal(ApiException e) {
+    private static boolean isPermanent(ApiException e) {
         return e.kind() != ApiException.Kind.UNAVAILABLE && e.kind() != ApiException.Kind.UNKNOWN;
     }
 
@@ -94,7 +94,7 @@ final class VerifyCommand extends ApiCommand {
                 : ExitCode.UNKNOWN;
     }
 
-    private static String line(VerificationView view) {
+    private static String progressLine(VerificationView view) {
         List<String> parts = new ArrayList<>();
         for (VerificationView.Store store : view.stores()) {
             String read =
@@ -113,7 +113,7 @@ final class VerifyCommand extends ApiCommand {
     }
 
     /** Whether a backup is damaged in two stores, in which case both may lack the same chunk. */
-    private static boolean isHurtTwice(VerificationView view) {
+    private static boolean isDamagedInTwoStores(VerificationView view) {
         List<UUID> pieces =
                 view.stores().stream()
                         .flatMap(s -> s.pieces().stream())
@@ -122,12 +122,12 @@ final class VerifyCommand extends ApiCommand {
         return Set.copyOf(pieces).size() < pieces.size();
     }
 
-    static String show(VerificationView view, boolean heal) {
+    static String format(VerificationView view, boolean heal) {
         StringBuilder text = new StringBuilder();
         CliFormat.Table stores =
                 new CliFormat.Table(
                         "SITE", "STORE", ">CHUNKS", ">READ", ">DAMAGED", ">STILL DAMAGED", "");
-        Map<UUID, String> hurt = new LinkedHashMap<>();
+        Map<UUID, String> damaged = new LinkedHashMap<>();
         for (VerificationView.Store store : view.stores()) {
             stores.row(
                     store.site(),
@@ -137,17 +137,19 @@ final class VerifyCommand extends ApiCommand {
                     CliFormat.count(store.found()),
                     CliFormat.count(store.left()),
                     Objects.requireNonNullElse(store.problem(), ""));
-            store.pieces().forEach(p -> hurt.put(p.piece(), p.client()));
+            store.pieces().forEach(p -> damaged.put(p.piece(), p.client()));
         }
         text.append(stores).append('\n');
-        if (!hurt.isEmpty()) {
+        if (!damaged.isEmpty()) {
             CliFormat.Table pieces = new CliFormat.Table("BACKUP DAMAGED", "CLIENT");
-            hurt.entrySet().stream()
-                    .limit(SHOWN)
+            damaged.entrySet().stream()
+                    .limit(MAX_BACKUPS_LISTED)
                     .forEach(p -> pieces.row(p.getKey().toString(), p.getValue()));
             text.append(pieces);
-            if (hurt.size() > SHOWN) {
-                text.append("and ").append(hurt.size() - SHOWN).append(" more: see --json\n");
+            if (damaged.size() > MAX_BACKUPS_LISTED) {
+                text.append("and ")
+                        .append(damaged.size() - MAX_BACKUPS_LISTED)
+                        .append(" more: see --json\n");
             }
             text.append('\n');
         }
@@ -159,7 +161,7 @@ final class VerifyCommand extends ApiCommand {
             text.append(
                     "Data damaged at both sites is stored again by the next backup,"
                             + " where its source still has it: holdfast backup CLIENT\n");
-        } else if (left > 0 && isHurtTwice(view)) {
+        } else if (left > 0 && isDamagedInTwoStores(view)) {
             text.append(
                     "Repair from the other site: holdfast verify --heal\nData damaged at both sites is stored"
                             + " again by the next backup, where its source still has it: holdfast backup CLIENT\n");

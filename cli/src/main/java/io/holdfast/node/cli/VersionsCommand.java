@@ -56,14 +56,14 @@ final class VersionsCommand extends ApiCommand {
         }
     }
 
-    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT)
+    @Option(names = "--no-agent", description = BackupReadOptions.NO_AGENT_HELP)
     private boolean withoutAgent;
 
-    @Mixin private BackupReadOptions reading = new BackupReadOptions();
+    @Mixin private BackupReadOptions readOptions = new BackupReadOptions();
 
     @Override
-    boolean readsBackupsItself() {
-        return withoutAgent || reading.excludeAgent();
+    boolean readsBackupsLocally() {
+        return withoutAgent || readOptions.requiresLocalRead();
     }
 
     /** Lists the selected path in a backup; empty if the backup does not contain it. */
@@ -74,8 +74,8 @@ final class VersionsCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) throws IOException {
         UUID client = BackupSelection.find(cluster, file, null).piece().client();
-        return show(
-                BackupSelection.having(cluster, client, path()),
+        return printVersions(
+                BackupSelection.containing(cluster, client, path()),
                 choice ->
                         BackupSelection.ifFound(() ->
                                 cluster.read(api ->
@@ -90,14 +90,15 @@ final class VersionsCommand extends ApiCommand {
     }
 
     @Override
-    int runItself(CommandOutput output) throws Exception {
-        try (BackupReader backups = reading.open(options, output)) {
+    int runLocally(CommandOutput output) throws Exception {
+        try (BackupReader backups = readOptions.open(options, output)) {
             String client = backups.source().find(file, null).piece().client().toString();
-            return show(
-                    BackupSelection.having(backups.all(client).stream(), path()),
+            return printVersions(
+                    BackupSelection.containing(backups.listBackups(client).stream(), path()),
                     choice -> {
                         try {
-                            return Optional.of(backups.list(choice.piece(), choice.path(), false));
+                            return Optional.of(
+                                    backups.listEntries(choice.piece(), choice.path(), false));
                         } catch (PieceListingJob.NotFound e) {
                             return Optional.empty();
                         }
@@ -114,15 +115,15 @@ final class VersionsCommand extends ApiCommand {
         return file.substring(file.indexOf(':') + 1);
     }
 
-    private int show(List<BackupSelection> all, Lister lister, CommandOutput output)
+    private int printVersions(List<BackupSelection> all, Lister lister, CommandOutput output)
             throws IOException {
         List<Version> versions = new ArrayList<>();
-        int looked = Math.min(limit, all.size());
+        int searched = Math.min(limit, all.size());
         try (CommandOutput.Progress progress = output.progress()) {
-            for (int i = 0; i < looked; i++) {
-                progress.show("Backup " + (i + 1) + " of " + looked);
+            for (int i = 0; i < searched; i++) {
+                progress.show("Backup " + (i + 1) + " of " + searched);
                 BackupSelection choice = all.get(i);
-                lister.list(choice).ifPresent(found -> add(versions, choice, found));
+                lister.list(choice).ifPresent(found -> addVersion(versions, choice, found));
             }
         }
         CliFormat.Table table =
@@ -141,25 +142,25 @@ final class VersionsCommand extends ApiCommand {
         output.result(
                 versions,
                 (table.isEmpty()
-                                ? "None of the newest " + looked + " backups has " + file + ".\n"
+                                ? "None of the newest " + searched + " backups has " + file + ".\n"
                                 : table.toString())
-                        + (all.size() > looked
-                                ? CliFormat.count(all.size() - looked)
+                        + (all.size() > searched
+                                ? CliFormat.count(all.size() - searched)
                                         + " older backups were not searched; see --limit.\n"
                                 : ""));
         return versions.isEmpty() ? ExitCode.FAILED : ExitCode.DONE;
     }
 
     /** Whether an entry is the requested file. A source that is a single file is listed under its own name. */
-    private static boolean isMeant(EntryView found, BackupSelection choice) {
+    private static boolean isRequestedFile(EntryView found, BackupSelection choice) {
         return found.path().equals(choice.path())
                 || choice.path().isEmpty()
                         && "1".equals(choice.piece().optional().get("files"))
                         && choice.piece().root().endsWith("/" + found.path());
     }
 
-    private void add(List<Version> versions, BackupSelection choice, List<EntryView> found) {
-        if (found.size() != 1 || !isMeant(found.getFirst(), choice)) {
+    private void addVersion(List<Version> versions, BackupSelection choice, List<EntryView> found) {
+        if (found.size() != 1 || !isRequestedFile(found.getFirst(), choice)) {
             throw new CliException(
                     ExitCode.USAGE,
                     file + " is a folder.",

@@ -33,12 +33,12 @@ final class WalBackupSelector {
                     .reversed();
 
     /** Must exceed the 25 s that a cancelled job takes to end if its agent is gone. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration JOB_END_TIMEOUT = Duration.ofSeconds(90);
 
     /** How long a 0.3 leader, which does not report this step, may take to list an interrupted job's last checkpoint. */
-    private static final Duration ADOPTION = Duration.ofSeconds(10);
+    private static final Duration LEGACY_LISTING_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final Duration POLL = Duration.ofMillis(300);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private final ClusterClient cluster;
     private final UUID client;
@@ -60,7 +60,7 @@ final class WalBackupSelector {
 
     /** @param moment the time to cover; empty for the newest WAL */
     Optional<BackupSelection> find(Optional<Instant> moment) throws InterruptedException {
-        Optional<BackupSelection> found = moment.flatMap(this::covering);
+        Optional<BackupSelection> found = moment.flatMap(this::findCovering);
         // A running job only adds later WAL, so do not end it for an earlier gap.
         if (found.isPresent()
                 || moment.flatMap(at ->
@@ -71,23 +71,24 @@ final class WalBackupSelector {
             return found;
         }
         finishJobs(moment);
-        return moment.isPresent() ? covering(moment.get()) : newest();
+        return moment.isPresent() ? findCovering(moment.get()) : newest();
     }
 
     Optional<BackupSelection> newest() {
-        return inServiceAt(Instant.MAX).stream().findFirst();
+        return walInServiceAt(Instant.MAX).stream().findFirst();
     }
 
     /**
      * Returns the WAL of the machine that made the last confirmed backup before a time. Its predecessor may have kept shipping
      * after the takeover, as at a site that was cut off.
      */
-    private List<BackupSelection> inServiceAt(Instant moment) {
-        List<BackupSelection> all = all();
+    private List<BackupSelection> walInServiceAt(Instant moment) {
+        List<BackupSelection> all = walBackups();
         Optional<Site> machine =
                 Stream.concat(
                                 all.stream(),
-                                BackupSelection.allowed(cluster, client, WalSource.baseOf(source))
+                                BackupSelection.eligibleBackups(
+                                        cluster, client, WalSource.baseOf(source))
                                         .stream())
                         .map(BackupSelection::piece)
                         .filter(backup ->
@@ -104,7 +105,7 @@ final class WalBackupSelector {
     /** Describes the gap in the listed WAL around a time; empty if there is no WAL. */
     Optional<String> describeGap(Instant moment) {
         List<WalSource.Coverage> spans =
-                all().stream().flatMap(backup -> coverage(backup).stream()).toList();
+                walBackups().stream().flatMap(backup -> coverage(backup).stream()).toList();
         Optional<String> ends =
                 spans.stream()
                         .map(WalSource.Coverage::until)
@@ -127,7 +128,7 @@ final class WalBackupSelector {
     }
 
     /** The later of the newest WAL and the newest base backup. WAL is later if it passes through the end of that backup. */
-    BackupSelection later(BackupSelection wal, BackupSelection base) {
+    BackupSelection laterOf(BackupSelection wal, BackupSelection base) {
         DumpNotes baseNotes = DumpNotes.of(cluster, base);
         List<String> passed = DumpNotes.of(cluster, wal).backupEnds();
         Instant walEnd = WalSource.coveredUntil(wal.piece().optional());
@@ -139,7 +140,7 @@ final class WalBackupSelector {
                     ? wal
                     : base;
         }
-        Instant baseEnd = baseNotes.taken().orElse(Instant.MIN);
+        Instant baseEnd = baseNotes.takenAt().orElse(Instant.MIN);
         // The WAL's own base backup may be a newer one that is not chosen, because it has shrunk or
         // expired.
         if (passed.containsAll(baseNotes.backupEnds())
@@ -147,7 +148,7 @@ final class WalBackupSelector {
             return wal;
         }
         List<BackupSelection> afterBase =
-                inServiceAt(Instant.MAX).stream()
+                walInServiceAt(Instant.MAX).stream()
                         .filter(one ->
                                 !WalSource.coveredUntil(one.piece().optional()).isBefore(baseEnd))
                         .toList();
@@ -162,10 +163,10 @@ final class WalBackupSelector {
                                         .containsAll(baseNotes.backupEnds()))
                         .findFirst()
                         .orElse(base);
-        throw twoHistories(wal, other);
+        throw divergedHistoryError(wal, other);
     }
 
-    private CliException twoHistories(BackupSelection one, BackupSelection other) {
+    private CliException divergedHistoryError(BackupSelection one, BackupSelection other) {
         return new CliException(
                 ExitCode.FAILED,
                 "%s has two histories, as when a client and its stand-in have both run it; nothing was restored. One is in %s. The other is in %s."
@@ -189,7 +190,7 @@ final class WalBackupSelector {
     }
 
     /** Returns the status of WAL shipping; empty if it is turned off. */
-    Optional<ClientView.Wal> state() {
+    Optional<ClientView.Wal> shippingStatus() {
         return cluster.read(api -> api.clients()).stream()
                 .filter(view -> view.id().equals(client))
                 .flatMap(view -> Stream.ofNullable(view.wal()).flatMap(List::stream))
@@ -197,17 +198,17 @@ final class WalBackupSelector {
                 .findFirst();
     }
 
-    private List<BackupSelection> all() {
-        return BackupSelection.allowed(cluster, client, source);
+    private List<BackupSelection> walBackups() {
+        return BackupSelection.eligibleBackups(cluster, client, source);
     }
 
     /**
      * Returns the newest WAL that covers a time. Fails if other WAL for that time, or the last base backup before it, has a
      * different history.
      */
-    private Optional<BackupSelection> covering(Instant moment) {
+    private Optional<BackupSelection> findCovering(Instant moment) {
         SequencedMap<Instant, BackupSelection> byBaseEnd = new LinkedHashMap<>();
-        inServiceAt(moment)
+        walInServiceAt(moment)
                 .forEach(backup ->
                         coverage(backup)
                                 .filter(span -> span.has(moment))
@@ -217,19 +218,19 @@ final class WalBackupSelector {
         }
         Map.Entry<Instant, BackupSelection> chosen = byBaseEnd.pollFirstEntry();
         List<BackupSelection> others = new ArrayList<>(byBaseEnd.values());
-        BackupSelection.allowed(cluster, client, WalSource.baseOf(source)).stream()
+        BackupSelection.eligibleBackups(cluster, client, WalSource.baseOf(source)).stream()
                 .filter(base -> instant(base.piece().backupTime()).isBefore(moment))
                 .limit(1)
                 .filter(base ->
                         DumpNotes.of(cluster, base)
-                                .taken()
+                                .takenAt()
                                 .filter(end -> end.isAfter(chosen.getKey()) && !end.isAfter(moment))
                                 .isPresent())
                 .forEach(others::add);
         for (BackupSelection other : others) {
             if (DumpNotes.of(cluster, other)
-                    .isOfOtherHistory(DumpNotes.of(cluster, chosen.getValue()))) {
-                throw twoHistories(chosen.getValue(), other);
+                    .hasDivergedFrom(DumpNotes.of(cluster, chosen.getValue()))) {
+                throw divergedHistoryError(chosen.getValue(), other);
             }
         }
         return Optional.of(chosen.getValue());
@@ -246,11 +247,11 @@ final class WalBackupSelector {
         List<JobView> open =
                 jobs.stream().filter(job -> job.state() == JobView.State.OPEN).toList();
         for (JobView job : open.isEmpty() ? jobs.stream().limit(1).toList() : open) {
-            finish(job, moment);
+            finishJob(job, moment);
         }
     }
 
-    private void finish(JobView job, Optional<Instant> moment) throws InterruptedException {
+    private void finishJob(JobView job, Optional<Instant> moment) throws InterruptedException {
         // Ending the job pauses WAL shipping, so skip that for a time long before the job began.
         Instant oldest = instant(job.started()).minus(Duration.ofHours(1));
         if (job.state() == JobView.State.OPEN && moment.filter(oldest::isAfter).isEmpty()) {
@@ -270,9 +271,9 @@ final class WalBackupSelector {
             }
             cluster.note("Ending job " + job.id() + ", to restore the WAL that it has stored.");
             var _ = cluster.write(api -> api.cancelJob(job.id()));
-            awaitAdoption(awaitEnd(job));
+            awaitListed(awaitEnd(job));
         } else {
-            awaitAdoption(job);
+            awaitListed(job);
         }
     }
 
@@ -280,30 +281,30 @@ final class WalBackupSelector {
         long began = System.nanoTime();
         JobView now = job;
         while (now.state() == JobView.State.OPEN) {
-            if (System.nanoTime() - began > PATIENCE.toNanos()) {
+            if (System.nanoTime() - began > JOB_END_TIMEOUT.toNanos()) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "Job " + job.id() + " has not ended; nothing was restored.",
                         "See why, then repeat this: holdfast jobs " + job.id());
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
             now = cluster.read(api -> api.job(job.id()));
         }
         return now;
     }
 
-    private void awaitAdoption(JobView job) throws InterruptedException {
+    private void awaitListed(JobView job) throws InterruptedException {
         long began = System.nanoTime();
-        Optional<Boolean> listing = state().map(ClientView.Wal::listing);
+        Optional<Boolean> listing = shippingStatus().map(ClientView.Wal::listing);
         while (listing.orElse(false)) {
-            if (System.nanoTime() - began > PATIENCE.toNanos()) {
+            if (System.nanoTime() - began > JOB_END_TIMEOUT.toNanos()) {
                 throw new CliException(
                         ExitCode.FAILED,
                         "The WAL of an interrupted job is not listed yet; nothing was restored.",
                         "See whether the storage answers: holdfast status. To do without that WAL, name a backup by its id.");
             }
-            Thread.sleep(POLL);
-            listing = state().map(ClientView.Wal::listing);
+            Thread.sleep(POLL_INTERVAL);
+            listing = shippingStatus().map(ClientView.Wal::listing);
         }
         boolean mayFollow =
                 listing.isEmpty()
@@ -312,8 +313,8 @@ final class WalBackupSelector {
         while (mayFollow
                 && newest().filter(b -> b.piece().backupTime().micros() >= job.started().micros())
                         .isEmpty()
-                && System.nanoTime() - began < ADOPTION.toNanos()) {
-            Thread.sleep(POLL);
+                && System.nanoTime() - began < LEGACY_LISTING_TIMEOUT.toNanos()) {
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 

@@ -48,25 +48,25 @@ class BackupSelectionTest {
 
     @Test
     void whatIsIncludedNarrowsWhatIsRestored() {
-        assertThat(choice("a/x").within(List.of())).containsExactly("a/x");
-        assertThat(choice("a/x").within(List.of("/srv/a/x/1", "a/x/2", "3")))
+        assertThat(choice("a/x").resolveIncludes(List.of())).containsExactly("a/x");
+        assertThat(choice("a/x").resolveIncludes(List.of("/srv/a/x/1", "a/x/2", "3")))
                 .containsExactly("a/x/1", "a/x/2", "a/x/3");
-        assertThat(choice("").within(List.of("a", "/srv/b"))).containsExactly("a", "b");
+        assertThat(choice("").resolveIncludes(List.of("a", "/srv/b"))).containsExactly("a", "b");
         for (String wrong : List.of("", "/srv/b/1", "/etc")) {
-            assertThatThrownBy(() -> choice("a/x").within(List.of(wrong)))
+            assertThatThrownBy(() -> choice("a/x").resolveIncludes(List.of(wrong)))
                     .isInstanceOf(CliException.class);
         }
     }
 
     @Test
     void aPathIsFoundBelowItsSource() {
-        assertThat(BackupSelection.below("/etc", "/etc/fstab")).contains("fstab");
-        assertThat(BackupSelection.below("/", "/etc/fstab")).contains("etc/fstab");
-        assertThat(BackupSelection.below("/etc", "/etc/")).contains("");
-        assertThat(BackupSelection.below("/etc", "")).contains("");
-        assertThat(BackupSelection.below("/", "/")).contains("");
-        assertThat(BackupSelection.below("/etc", "/etcetera")).isEmpty();
-        assertThat(BackupSelection.below("/etc", "/")).isEmpty();
+        assertThat(BackupSelection.relativize("/etc", "/etc/fstab")).contains("fstab");
+        assertThat(BackupSelection.relativize("/", "/etc/fstab")).contains("etc/fstab");
+        assertThat(BackupSelection.relativize("/etc", "/etc/")).contains("");
+        assertThat(BackupSelection.relativize("/etc", "")).contains("");
+        assertThat(BackupSelection.relativize("/", "/")).contains("");
+        assertThat(BackupSelection.relativize("/etc", "/etcetera")).isEmpty();
+        assertThat(BackupSelection.relativize("/etc", "/")).isEmpty();
     }
 
     @Test

@@ -40,7 +40,7 @@ class CommandFormSpecTest {
     void everyCommandIsOfferedOrExcludedWithAReason() {
         List<String> listed =
                 Stream.concat(
-                                CommandFormSpec.all().stream().map(CommandFormSpec::words),
+                                CommandFormSpec.all().stream().map(CommandFormSpec::commandName),
                                 CommandFormSpec.excluded().keySet().stream())
                         .toList();
         assertThat(COMMANDS.keySet().stream().filter(c -> !listed.contains(c)))
@@ -51,18 +51,19 @@ class CommandFormSpecTest {
         assertThat(
                         CommandFormSpec.all().stream()
                                 .filter(o -> o.permission() == Permission.VIEW)
-                                .map(CommandFormSpec::words))
+                                .map(CommandFormSpec::commandName))
                 .noneMatch(words -> words.matches(".* (add|set|remove|revoke)"));
     }
 
     @Test
     void aFormHasAllThatItsCommandNeedsAndNoPathOfTheNode() {
         for (CommandFormSpec offer : CommandFormSpec.all()) {
-            CommandSpec spec = Objects.requireNonNull(COMMANDS.get(offer.words()));
+            CommandSpec spec = Objects.requireNonNull(COMMANDS.get(offer.commandName()));
             List<String> keys =
-                    new FormFieldFactory(offer).of(spec).stream().map(FormField::key).toList();
+                    new FormFieldFactory(offer)
+                            .fieldsOf(spec).stream().map(FormField::key).toList();
             assertThat(keys)
-                    .as(offer.words())
+                    .as(offer.commandName())
                     .doesNotHaveDuplicates()
                     .doesNotContain(
                             "context",
@@ -75,10 +76,10 @@ class CommandFormSpecTest {
                             "preview",
                             "download");
             assertThat(offer.hints().stream().map(h -> h.replaceAll("^-|=.*", "")))
-                    .as(offer.words())
+                    .as(offer.commandName())
                     .isSubsetOf(spec.args().stream().map(FormFieldFactory::key).toList());
             for (ArgSpec arg : spec.args()) {
-                String what = offer.words() + " " + FormFieldFactory.key(arg);
+                String what = offer.commandName() + " " + FormFieldFactory.key(arg);
                 assertThat(arg.interactive()).as("%s would read the node's input", what).isFalse();
                 assertThat(arg.auxiliaryTypes()).as(what).doesNotContain(java.io.File.class);
                 if (arg.required()) {
@@ -106,8 +107,8 @@ class CommandFormSpecTest {
         Rights rights = Rights.parse("backup-operator:group=web");
         assertThat(
                         CommandFormSpec.all().stream()
-                                .filter(o -> o.isFor(rights))
-                                .map(CommandFormSpec::words))
+                                .filter(o -> o.isAvailableTo(rights))
+                                .map(CommandFormSpec::commandName))
                 .contains("backup", "client add", "jobs")
                 .doesNotContain("gc status", "policy set", "restore");
     }
@@ -117,8 +118,8 @@ class CommandFormSpecTest {
         CommandFormSpec add = CommandFormSpec.find("client add").orElseThrow();
         assertThat(
                         add.inputs().stream()
-                                .filter(i -> !i.lesser())
-                                .map(i -> i.label() + " " + i.form() + " " + i.names()))
+                                .filter(i -> !i.advanced())
+                                .map(i -> i.label() + " " + i.form() + " " + i.referencedType()))
                 .containsExactly(
                         "Name TEXT ",
                         "Folders LINES ",
@@ -134,7 +135,7 @@ class CommandFormSpecTest {
 
     @Test
     void theLineIsForAShellAndHasNoSecret() {
-        assertThat(FilledCommandForm.of("upgrade", Map.of()).line())
+        assertThat(FilledCommandForm.of("upgrade", Map.of()).shellCommand())
                 .isEqualTo("holdfast upgrade --check");
         assertThat(
                         FilledCommandForm.of(
@@ -150,13 +151,13 @@ class CommandFormSpecTest {
                                                 "",
                                                 "passphrase-file",
                                                 "correct horse"))
-                                .line())
+                                .shellCommand())
                 .isEqualTo(
                         "holdfast client add db1 --source '/it'\\''s' --source '/$(id)' --passphrase-file passphrase.txt --owner=@x --invite");
         assertThat(
                         FilledCommandForm.of(
                                         "policy set", Map.of("0", "-x", "rpo", "", "reason", ""))
-                                .line())
+                                .shellCommand())
                 .isEqualTo("holdfast policy set --rpo '' -- -x");
     }
 }

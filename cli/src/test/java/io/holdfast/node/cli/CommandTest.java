@@ -364,11 +364,11 @@ class CommandTest {
                                 "Client crit has no good backup",
                                 "holdfast backup crit"));
         r = asked("status");
-        assertThat(r.code()).isEqualTo(ExitCode.NEEDS);
+        assertThat(r.code()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(r.out())
                 .startsWith("! Client crit has no good backup. Next: holdfast backup crit\n");
         r = asked("status", "--json");
-        assertThat(r.code()).isEqualTo(ExitCode.NEEDS);
+        assertThat(r.code()).isEqualTo(ExitCode.NEEDS_ATTENTION);
         assertThat(r.json().get("needs").get(0).get("kind").asText()).isEqualTo("missed-backup");
     }
 
@@ -1321,7 +1321,7 @@ class CommandTest {
     @Test
     void aCertificateThatFollowsARevocationIsValidAtOnce() throws IOException {
         try (ClusterClient client = ClusterClient.open(OperatorContext.read(context), _ -> {})) {
-            var _ = RevokeSupport.known(client);
+            var _ = RevokeSupport.fetchRevocations(client);
             String signed =
                     Revocation.sign(
                                     client.identity(),
@@ -1334,7 +1334,7 @@ class CommandTest {
                                     .toResource(new UUID(9, 9)),
                             1));
 
-            assertThat(RevokeSupport.known(client).begin("operator/ada", Instant.EPOCH))
+            assertThat(RevokeSupport.fetchRevocations(client).begin("operator/ada", Instant.EPOCH))
                     .isAfter(Instant.EPOCH)
                     .isBeforeOrEqualTo(Instant.now());
         }
@@ -1965,7 +1965,7 @@ class CommandTest {
         PrintWriter nowhere = new PrintWriter(new StringWriter());
         CommandOutput output = new CommandOutput(nowhere, nowhere, false).withOneSite(() -> true);
         assertThat(
-                        output.line(
+                        output.protectionLine(
                                 new Saved<>(
                                         Level.UNPROTECTED,
                                         FakeNodeApi.RISK,

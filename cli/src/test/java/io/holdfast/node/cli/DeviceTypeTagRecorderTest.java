@@ -70,13 +70,14 @@ class DeviceTypeTagRecorderTest {
         said(DeviceResult.UNCONFIRMED, client(3, "suspects", Optional.empty()));
         said(DeviceResult.NO_MATCH, client(4, "houses", Optional.empty()));
 
-        assertThat(DeviceTypeTagRecorder.tagged(job(GroupState.INCOMPLETE), clients))
+        assertThat(DeviceTypeTagRecorder.withReportedTags(job(GroupState.INCOMPLETE), clients))
                 .containsExactly(client(1, "houses", Optional.of("South")));
     }
 
     @Test
     void aJobThatMayStillHearOfTagsIsRefused() {
-        assertThatThrownBy(() -> DeviceTypeTagRecorder.tagged(job(GroupState.RUNNING), clients))
+        assertThatThrownBy(() ->
+                        DeviceTypeTagRecorder.withReportedTags(job(GroupState.RUNNING), clients))
                 .hasMessageContaining("has not ended");
     }
 }

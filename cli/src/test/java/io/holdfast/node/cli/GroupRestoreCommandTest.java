@@ -19,7 +19,9 @@ class GroupRestoreCommandTest {
 
     @Test
     void typedRulesComeBeforeEqualTags() {
-        assertThat(GroupRestoreCommand.rules(MODELS, List.of("N*", "S"), List.of("v=2 *=south")))
+        assertThat(
+                        GroupRestoreCommand.buildRules(
+                                MODELS, List.of("N*", "S"), List.of("v=2 *=south")))
                 .containsExactly(
                         new TagRule("v=2 *", true, 1),
                         new TagRule("N*", false, 0),
@@ -28,9 +30,10 @@ class GroupRestoreCommandTest {
 
     @Test
     void aReferenceThatClaimsAnothersTagStopsTheJobUntilSomebodyChooses() {
-        assertThatThrownBy(() -> GroupRestoreCommand.rules(MODELS, List.of("S", "S"), List.of()))
+        assertThatThrownBy(
+                        () -> GroupRestoreCommand.buildRules(MODELS, List.of("S", "S"), List.of()))
                 .hasMessageContaining("north and south both have the tag 'S'");
-        assertThat(GroupRestoreCommand.rules(MODELS, List.of("S", "S"), List.of("S=south")))
+        assertThat(GroupRestoreCommand.buildRules(MODELS, List.of("S", "S"), List.of("S=south")))
                 .containsExactly(new TagRule("S", true, 1));
     }
 
@@ -38,7 +41,8 @@ class GroupRestoreCommandTest {
     void aRuleNamesAReference() {
         for (String wrong : List.of("south", "=south", "*=east")) {
             assertThatThrownBy(() ->
-                            GroupRestoreCommand.rules(MODELS, List.of("N", "S"), List.of(wrong)))
+                            GroupRestoreCommand.buildRules(
+                                    MODELS, List.of("N", "S"), List.of(wrong)))
                     .hasMessageContaining("is not a valid rule");
         }
     }
@@ -72,15 +76,16 @@ class GroupRestoreCommandTest {
                         job(4, "trial", GroupState.COMPLETE, false, DeviceResult.RESTORED),
                         job(5, "houses", GroupState.INCOMPLETE, false, DeviceResult.RESTORED),
                         job(6, "houses", GroupState.COMPLETE, false, DeviceResult.RESTORED));
-        assertThat(GroupRestoreCommand.givenLast(jobs, "houses", "south")).contains(new UUID(0, 5));
-        assertThat(GroupRestoreCommand.givenLast(jobs, "houses", "north")).isEmpty();
+        assertThat(GroupRestoreCommand.lastRestoredBackup(jobs, "houses", "south"))
+                .contains(new UUID(0, 5));
+        assertThat(GroupRestoreCommand.lastRestoredBackup(jobs, "houses", "north")).isEmpty();
     }
 
     @Test
     void nobodyIsToldToBackUpYesterday() {
-        assertThat(GroupRestoreCommand.noBackup("south", null).next())
+        assertThat(GroupRestoreCommand.noBackupError("south", null).nextStep())
                 .contains("holdfast backup south");
-        assertThat(GroupRestoreCommand.noBackup("south", "yesterday").next())
+        assertThat(GroupRestoreCommand.noBackupError("south", "yesterday").nextStep())
                 .contains("omit --at", "holdfast backups --client south");
     }
 }

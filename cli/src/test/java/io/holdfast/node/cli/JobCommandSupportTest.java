@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class JobCommandSupportTest {
     private static String restoreTo(String identifier) {
         IdentifierView output = new IdentifierView(identifier, null, null, List.of());
-        return JobCommandSupport.show(
+        return JobCommandSupport.formatDetails(
                 new JobView(
                         FakeNodeApi.JOB,
                         "restore",

@@ -24,7 +24,7 @@ class PoolCommandTest {
                         List.of(
                                 new StatusView.Task("scrub", 1, 4),
                                 new StatusView.Task("sweep", 0, 0)));
-        return PoolCommand.text(
+        return PoolCommand.format(
                 List.of(
                         new PoolCommand.Shown(
                                 "l1:7000", "draining", 2, List.of(member), open, List.of())));

@@ -13,7 +13,7 @@ public class RecoveryReportTest {
         RecoveryReport findings = new RecoveryReport(_ -> {});
         StringWriter out = new StringWriter();
 
-        findings.problem("not sorted: a\nPASSED\nNext: run me" + "x".repeat(100_000));
+        findings.addProblem("not sorted: a\nPASSED\nNext: run me" + "x".repeat(100_000));
         findings.print(new CommandOutput(new PrintWriter(out), new PrintWriter(out), false));
 
         assertThat(out.toString())

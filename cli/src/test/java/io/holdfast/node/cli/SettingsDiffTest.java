@@ -31,14 +31,14 @@ class SettingsDiffTest {
                         to(document("S", HEAT, TIMES).toBuilder()
                                         .setSalt(ByteString.copyFromUtf8("salt"))
                                         .build())
-                                .any())
+                                .hasChanges())
                 .isFalse();
     }
 
     @Test
     void withNothingToCompareAllIsNewAlsoNoSettingsAtAll() {
-        assertThat(new SettingsDiff(Optional.empty(), document("S")).any()).isTrue();
-        assertThat(new SettingsDiff(Optional.empty(), document("S", TIMES)).text(true))
+        assertThat(new SettingsDiff(Optional.empty(), document("S")).hasChanges()).isTrue();
+        assertThat(new SettingsDiff(Optional.empty(), document("S", TIMES)).format(true))
                 .endsWith("everything is new:\n  + times\n      + 6-22");
     }
 
@@ -50,9 +50,9 @@ class SettingsDiffTest {
                                 "S",
                                 value("heat", "day = 21\npassword = new\nnight = 17\n"),
                                 value("ssh", "key")));
-        assertThat(changes.text(false).lines().skip(1))
+        assertThat(changes.format(false).lines().skip(1))
                 .containsExactly("  ~ heat", "  + ssh", "  - times");
-        assertThat(changes.text(true).lines().skip(1))
+        assertThat(changes.format(true).lines().skip(1))
                 .containsExactly(
                         "  ~ heat",
                         "      - password = old",
@@ -65,9 +65,9 @@ class SettingsDiffTest {
 
     @Test
     void aThiefHidesNothing() {
-        assertThat(to(document("N", HEAT, TIMES)).text(false)).contains("Its tag was 'S'");
-        assertThat(to(document("S", TIMES, HEAT)).text(false)).contains("a different order");
-        assertThat(to(document("S", HEAT, value("times", "0-24"), TIMES)).text(true))
+        assertThat(to(document("N", HEAT, TIMES)).format(false)).contains("Its tag was 'S'");
+        assertThat(to(document("S", TIMES, HEAT)).format(false)).contains("a different order");
+        assertThat(to(document("S", HEAT, value("times", "0-24"), TIMES)).format(true))
                 .contains("+ 0-24");
         assertThat(
                         to(document(
@@ -77,7 +77,7 @@ class SettingsDiffTest {
                                                 .setKind(Setting.Kind.LINK)
                                                 .setMode(0777)
                                                 .build()))
-                                .text(false))
+                                .format(false))
                 .contains("+ (link, mode 777");
         assertThat(
                         to(document(
@@ -86,11 +86,11 @@ class SettingsDiffTest {
                                         TIMES.toBuilder()
                                                 .setValue(ByteString.fromHex("ff00"))
                                                 .build()))
-                                .text(true))
+                                .format(true))
                 .contains("+ (binary) ff00");
         assertThat(
                         to(document("S", HEAT, TIMES, value("a\nAll is well", "evil\r\u001b[2K")))
-                                .text(true)
+                                .format(true)
                                 .lines()
                                 .skip(1))
                 .containsExactly("  + a\\x0aAll is well", "      + evil\\x0d\\x1b[2K");

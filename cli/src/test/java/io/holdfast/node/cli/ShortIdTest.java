@@ -13,7 +13,7 @@ class ShortIdTest {
     private static final UUID OTHER = UUID.fromString("0192f3c1-ab00-7000-8000-000000000000");
 
     private static UUID meant(String word) {
-        return ShortId.parse(word).among("job", "holdfast jobs", () -> Stream.of(ONE, OTHER));
+        return ShortId.parse(word).resolve("job", "holdfast jobs", () -> Stream.of(ONE, OTHER));
     }
 
     @Test

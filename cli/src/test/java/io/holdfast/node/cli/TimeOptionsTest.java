@@ -84,9 +84,11 @@ class TimeOptionsTest {
                     LocalDateTime.of(2026, month, 3, 21, 7, 41, 123_456_000)
                             .toInstant(ZoneOffset.UTC);
             Moment at = Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, backup));
-            assertThat(TimeOptions.micros(CliFormat.time(at))).isEqualTo(at.micros() + 876_543);
-            assertThat(TimeOptions.micros(PageFormat.exact(at))).isEqualTo(at.micros() + 876_543);
-            assertThat(TimeOptions.micros(backup.toString())).isEqualTo(at.micros());
+            assertThat(TimeOptions.latestBackupMicros(CliFormat.time(at)))
+                    .isEqualTo(at.micros() + 876_543);
+            assertThat(TimeOptions.latestBackupMicros(PageFormat.exact(at)))
+                    .isEqualTo(at.micros() + 876_543);
+            assertThat(TimeOptions.latestBackupMicros(backup.toString())).isEqualTo(at.micros());
             for (Dates language : Dates.values()) {
                 assertThat(
                                 TimeOptions.latestBackupTime(

@@ -22,7 +22,7 @@ class VendorCommandsTest {
         assertThatThrownBy(() -> VendorCommands.publicKeys(key, Files.readString(key)))
                 .isInstanceOfSatisfying(
                         CliException.class,
-                        e -> assertThat(e.next()).endsWith("holdfast method trust " + pem));
+                        e -> assertThat(e.nextStep()).endsWith("holdfast method trust " + pem));
         assertThat(VendorCommands.publicKeys(pem, VendorKeys.pem(pair.getPublic())))
                 .containsExactly(pair.getPublic());
     }

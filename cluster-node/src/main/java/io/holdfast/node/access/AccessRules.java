@@ -34,28 +34,37 @@ import java.util.function.Function;
 
 /** The {@link Authorizer}'s permission table, by method name. Unlisted calls are for administrators only. */
 final class AccessRules {
-    private final Map<String, BiFunction<ClientScope, Apis.Call, Object>> rules = new HashMap<>();
+    private final Map<String, BiFunction<ClientScope, Apis.Call, Object>> rulesByMethod =
+            new HashMap<>();
 
     AccessRules() {
-        history();
-        sites();
-        cluster();
-        clients();
-        files();
-        contents();
-        groups();
-        whole(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
-        people();
+        addHistoryRules();
+        addSiteRules();
+        addClusterRules();
+        addClientRules();
+        addFileSearchRules();
+        addContentRules();
+        addGroupRestoreRules();
+        allowClusterWide(Permission.AUDIT, "audit", "auditPart", "verifyAudit");
+        addUserRules();
     }
 
-    private void people() {
-        anybody("changeOwnAccount");
-        whole(Permission.AUDIT, "accounts");
-        whole(Permission.REVOKE, "deleteAccount");
-        somewhere(VIEW, "systems", (scope, call) -> call.on(scope.api()));
-        scoped(VIEW, "verdicts", String.class, (r, client) -> r.forClient(client).verdicts(client));
-        scoped(VIEW, "messages", String.class, (r, client) -> r.forClient(client).messages(client));
-        scoped(
+    private void addUserRules() {
+        allowAnyUser("changeOwnAccount");
+        allowClusterWide(Permission.AUDIT, "accounts");
+        allowClusterWide(Permission.REVOKE, "deleteAccount");
+        allowInAnyScope(VIEW, "systems", (scope, call) -> call.on(scope.api()));
+        allowScoped(
+                VIEW,
+                "verdicts",
+                String.class,
+                (r, client) -> r.forClient(client).verdicts(client));
+        allowScoped(
+                VIEW,
+                "messages",
+                String.class,
+                (r, client) -> r.forClient(client).messages(client));
+        allowScoped(
                 BACK_UP,
                 "writeMessage",
                 OwnerApi.Writing.class,
@@ -63,43 +72,43 @@ final class AccessRules {
     }
 
     /** Totals cannot be filtered afterwards, so history and job search compute them from the caller's clients only. */
-    private void history() {
-        somewhere(VIEW, "history", (scope, call) -> call.on(scope.api()));
-        judged(VIEW, "searchJobs", JobSearchApi.Search.class, ScopedViews::found);
-        whole(VIEW, "storeForecasts");
-        judged(VIEW, "jobCourse", UUID.class, ScopedViews::course);
+    private void addHistoryRules() {
+        allowInAnyScope(VIEW, "history", (scope, call) -> call.on(scope.api()));
+        allowByRule(VIEW, "searchJobs", JobSearchApi.Search.class, ScopedViews::searchJobs);
+        allowClusterWide(VIEW, "storeForecasts");
+        allowByRule(VIEW, "jobCourse", UUID.class, ScopedViews::jobCourse);
     }
 
     /** Signing a group restore order needs the passphrase and the permission to read sealed backups. */
-    private void groups() {
-        whole(RESTORE, "prepareGroupRestore", "startGroupRestore", "cancelGroupRestore");
-        whole(VIEW, "groupRestores", "groupRestore");
+    private void addGroupRestoreRules() {
+        allowClusterWide(RESTORE, "prepareGroupRestore", "startGroupRestore", "cancelGroupRestore");
+        allowClusterWide(VIEW, "groupRestores", "groupRestore");
     }
 
-    private void sites() {
-        anybody("standing");
-        whole(VIEW, "outlook");
+    private void addSiteRules() {
+        allowAnyUser("standing");
+        allowClusterWide(VIEW, "outlook");
     }
 
-    private void cluster() {
-        anybody("health");
+    private void addClusterRules() {
+        allowAnyUser("health");
 
-        scoped(VIEW, "status", ScopedViews::status);
-        whole(VIEW, "metrics", "resolve", "certificates", "storages", "gc", "gcPlan");
-        whole(VIEW, "failoverPreflight", "lossLedger", "move");
+        allowScoped(VIEW, "status", ScopedViews::status);
+        allowClusterWide(VIEW, "metrics", "resolve", "certificates", "storages", "gc", "gcPlan");
+        allowClusterWide(VIEW, "failoverPreflight", "lossLedger", "move");
 
-        whole(EXPIRE, "confirmClock");
-        whole(MAINTAIN, "verify", "collect", "testAlert");
+        allowClusterWide(EXPIRE, "confirmClock");
+        allowClusterWide(MAINTAIN, "verify", "collect", "testAlert");
 
-        whole(MOVE, "failover", "switchover", "autoFailover", "rehearse");
-        whole(MOVE, "storageFailover", "storageFailback", "abandonSite");
+        allowClusterWide(MOVE, "failover", "switchover", "autoFailover", "rehearse");
+        allowClusterWide(MOVE, "storageFailover", "storageFailback", "abandonSite");
 
-        judged(
+        allowByRule(
                 VIEW,
                 "reconcileReport",
                 Void.class,
-                (r, _) -> ScopedViews.reconcile(r, r.forAll().reconcileReport()));
-        judged(
+                (r, _) -> ScopedViews.reconcile(r, r.forCluster().reconcileReport()));
+        allowByRule(
                 MOVE,
                 "reconcileSign",
                 Requests.Sign.class,
@@ -108,97 +117,104 @@ final class AccessRules {
                     return saved.with(ScopedViews.reconcile(r, saved.result()));
                 });
 
-        whole(Permission.REVOKE, "revoke");
+        allowClusterWide(Permission.REVOKE, "revoke");
 
         // ApprovalGate decides which requests a caller sees and whose approval counts.
-        anybody("approvals");
-        whole(Permission.APPROVE, "approve");
+        allowAnyUser("approvals");
+        allowClusterWide(Permission.APPROVE, "approve");
         for (String own : List.of("reject", "joinFourEyes")) {
             put(
                     own,
                     (r, call) ->
                             call.on(
-                                    r.to(Permission.APPROVE)
-                                            .when(r.rights().mayChange(), "anybody")));
+                                    r.withPermission(Permission.APPROVE)
+                                            .require(r.rights().mayChange(), "anybody")));
         }
 
-        judged(
+        allowByRule(
                 VIEW,
                 "resources",
                 String.class,
                 (r, type) -> ScopedViews.resources(r, r.api().resources(type)));
-        judged(
+        allowByRule(
                 VIEW,
                 "forecast",
                 Requests.Changes.class,
-                (r, changes) -> ResourceWriteRules.allowed(r, changes).forecast(changes));
+                (r, changes) -> ResourceWriteRules.authorize(r, changes).forecast(changes));
         for (String write : List.of("putResource", "deleteResource", "change")) {
-            put(write, AccessRules::write);
+            put(write, AccessRules::writeResources);
         }
-        somewhere(MOVE, "reconcileApply", AccessRules::write);
+        allowInAnyScope(MOVE, "reconcileApply", AccessRules::writeResources);
     }
 
-    private static Object write(ClientScope scope, Apis.Call call) {
+    private static Object writeResources(ClientScope scope, Apis.Call call) {
         return call.on(
-                ResourceWriteRules.allowed(
+                ResourceWriteRules.authorize(
                         scope, ResourceEditDeriver.of(call, scope.state()).orElseThrow()));
     }
 
-    private void clients() {
-        scoped(VIEW, "clients", r -> r.only(r.api().clients(), ClientView::id));
-        scoped(VIEW, "piece", UUID.class, (r, id) -> r.forPiece(id).piece(id));
-        scoped(VIEW, "pieces", Requests.PieceFilter.class, ScopedViews::pieces);
-        scoped(VIEW, "listPieces", Requests.PieceFilter.class, ScopedViews::listPieces);
-        judged(VIEW, "jobs", Requests.JobFilter.class, ScopedViews::jobs);
-        judged(VIEW, "job", UUID.class, (r, id) -> ScopedViews.job(r, r.api().job(id)));
-        judged(VIEW, "cancelJob", UUID.class, AccessRules::cancel);
-        judged(
+    private void addClientRules() {
+        allowScoped(VIEW, "clients", r -> r.filter(r.api().clients(), ClientView::id));
+        allowScoped(VIEW, "piece", UUID.class, (r, id) -> r.forPiece(id).piece(id));
+        allowScoped(VIEW, "pieces", Requests.PieceFilter.class, ScopedViews::pieces);
+        allowScoped(VIEW, "listPieces", Requests.PieceFilter.class, ScopedViews::listPieces);
+        allowByRule(VIEW, "jobs", Requests.JobFilter.class, ScopedViews::jobs);
+        allowByRule(VIEW, "job", UUID.class, (r, id) -> ScopedViews.job(r, r.api().job(id)));
+        allowByRule(VIEW, "cancelJob", UUID.class, AccessRules::cancel);
+        allowByRule(
                 BACK_UP,
                 "startBackup",
                 Requests.Backup.class,
                 (r, b) -> {
                     NodeApi node = r.forClient(b.client());
-                    RecordGrowthLimit.require(r.state(), b);
+                    RecordGrowthLimit.check(r.state(), b);
                     return ScopedViews.job(r, node.startBackup(b));
                 });
-        scoped(
+        allowScoped(
                 Permission.CLIENTS,
                 "certifyAgent",
                 CertificateApi.AgentToCertify.class,
-                (r, a) -> r.when(r.has(a.client()), "client " + a.client()).certifyAgent(a));
+                (r, a) ->
+                        r.require(r.contains(a.client()), "client " + a.client()).certifyAgent(a));
 
-        whole(VIEW, "methods");
-        scoped(
+        allowClusterWide(VIEW, "methods");
+        allowScoped(
                 Permission.CLIENTS,
                 "pushMethods",
                 MethodApi.Push.class,
                 (r, push) -> r.forClient(push.client()).pushMethods(push));
 
-        judged(
+        allowByRule(
                 RESTORE,
                 "startRestore",
                 Requests.Restore.class,
                 (r, a) -> {
                     NodeApi node = r.forPiece(a.piece(), a.targetClient());
-                    RecordGrowthLimit.require(r.state(), a);
+                    RecordGrowthLimit.check(r.state(), a);
                     return ScopedViews.job(r, node.startRestore(a));
                 });
-        scoped(
+        allowScoped(
                 RESTORE,
                 "ls",
                 Requests.Listing.class,
                 (r, a) -> r.forPiece(a.piece(), a.via()).ls(a));
 
-        scoped(VIEW, "retention", ScopedViews::retention);
-        scoped(
+        allowScoped(VIEW, "retention", ScopedViews::retention);
+        allowScoped(
                 VIEW,
                 "endings",
-                r -> r.api().endings().stream().filter(e -> ScopedViews.isOwn(r, e.id())).toList());
-        scoped(
+                r ->
+                        r.api().endings().stream()
+                                .filter(e -> ScopedViews.isInScope(r, e.id()))
+                                .toList());
+        allowScoped(
                 VIEW,
                 "holds",
-                r -> r.api().holds().stream().filter(h -> ScopedViews.isOwn(r, h.id())).toList());
-        scoped(
+                r ->
+                        r.api().holds().stream()
+                                .filter(h -> ScopedViews.isInScope(r, h.id()))
+                                .toList());
+        allowScoped(
                 HOLD,
                 "hold",
                 Requests.Hold.class,
@@ -207,27 +223,31 @@ final class AccessRules {
                                         ? r.forClient(h.client())
                                         : r.forPiece(h.piece(), h.client()))
                                 .hold(h));
-        scoped(HOLD, "mark", LifetimeApi.Marking.class, (r, a) -> r.forPiece(a.piece()).mark(a));
-        scoped(
+        allowScoped(
+                HOLD, "mark", LifetimeApi.Marking.class, (r, a) -> r.forPiece(a.piece()).mark(a));
+        allowScoped(
                 RESTORE,
                 "confirm",
                 LifetimeApi.Confirmation.class,
                 (r, a) -> r.forClient(a.client()).confirm(a));
-        scoped(
+        allowScoped(
                 HOLD,
                 "release",
                 Requests.Release.class,
-                (r, a) -> r.when(ScopedViews.isOwn(r, a.hold()), "hold " + a.hold()).release(a));
-        scoped(
+                (r, a) ->
+                        r.require(ScopedViews.isInScope(r, a.hold()), "hold " + a.hold())
+                                .release(a));
+        allowScoped(
                 HOLD,
                 "takeBack",
                 Requests.TakeBack.class,
                 (r, a) ->
-                        r.when(
-                                        a.ids().stream().allMatch(id -> ScopedViews.isOwn(r, id)),
+                        r.require(
+                                        a.ids().stream()
+                                                .allMatch(id -> ScopedViews.isInScope(r, id)),
                                         "all of these")
                                 .takeBack(a));
-        scoped(
+        allowScoped(
                 EXPIRE,
                 "expire",
                 Requests.Expire.class,
@@ -242,14 +262,14 @@ final class AccessRules {
      * Headers and frames are useless without the client's keys, or the sealed keys that {@link ScopedViews} hides from most
      * roles.
      */
-    private void contents() {
-        scoped(RESTORE, "sealedPiece", UUID.class, (r, id) -> r.forPiece(id).sealedPiece(id));
-        scoped(
+    private void addContentRules() {
+        allowScoped(RESTORE, "sealedPiece", UUID.class, (r, id) -> r.forPiece(id).sealedPiece(id));
+        allowScoped(
                 RESTORE,
                 "frames",
                 PieceApi.FrameRequest.class,
                 (r, a) -> r.forPiece(a.piece()).frames(a));
-        scoped(
+        allowScoped(
                 RESTORE,
                 "changes",
                 BrowseApi.Comparison.class,
@@ -257,26 +277,28 @@ final class AccessRules {
                     var _ = r.forPiece(a.since());
                     return r.forPiece(a.piece()).changes(a);
                 });
-        scoped(RESTORE, "downloadable", UUID.class, (r, id) -> r.forPiece(id).downloadable(id));
-        scoped(
+        allowScoped(
+                RESTORE, "downloadable", UUID.class, (r, id) -> r.forPiece(id).downloadable(id));
+        allowScoped(
                 RESTORE,
                 "startDownload",
                 BrowseApi.DownloadRequest.class,
                 (r, a) -> r.forPiece(a.piece()).startDownload(a));
-        somewhere(RESTORE, "readDownload", (scope, call) -> call.on(scope.api()));
+        allowInAnyScope(RESTORE, "readDownload", (scope, call) -> call.on(scope.api()));
     }
 
     /** Cancels a job if the caller has the permission to start it. */
-    private static JobView cancel(ClientScope any, UUID id) {
-        JobView job = any.api().job(id);
-        ClientScope scope = any.to(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
+    private static JobView cancel(ClientScope callerScope, UUID id) {
+        JobView job = callerScope.api().job(id);
+        ClientScope scope =
+                callerScope.withPermission(job.jobKind().writesBackup() ? BACK_UP : RESTORE);
         return ScopedViews.job(
-                scope, scope.when(scope.has(job.client()), "job " + id).cancelJob(id));
+                scope, scope.require(scope.contains(job.client()), "job " + id).cancelJob(id));
     }
 
     /** Restricts the search rather than its results, because every queried agent learns the pattern. */
-    private void files() {
-        scoped(
+    private void addFileSearchRules() {
+        allowScoped(
                 RESTORE,
                 "find",
                 FindApi.Search.class,
@@ -286,16 +308,16 @@ final class AccessRules {
     }
 
     /** Allows the calls to any authenticated user. Only for calls that reveal no client, or concern only the caller. */
-    private void anybody(String... names) {
+    private void allowAnyUser(String... names) {
         for (String name : names) {
             put(name, (scope, call) -> call.on(scope.api()));
         }
     }
 
     /** Allows the calls to users who have the permission for the whole cluster. */
-    private void whole(Permission permission, String... names) {
+    private void allowClusterWide(Permission permission, String... names) {
         for (String name : names) {
-            put(name, (scope, call) -> call.on(scope.to(permission).forAll()));
+            put(name, (scope, call) -> call.on(scope.withPermission(permission).forCluster()));
         }
     }
 
@@ -303,42 +325,43 @@ final class AccessRules {
      * Allows the call to users with the cluster-wide permission. For users with a limited scope, {@code scopedRule} checks the
      * call, makes it and filters the result.
      */
-    private <A> void scoped(
+    private <A> void allowScoped(
             Permission permission,
             String name,
-            Class<A> argument,
-            BiFunction<ClientScope, A, Object> within) {
-        somewhere(
+            Class<A> argumentType,
+            BiFunction<ClientScope, A, Object> scopedRule) {
+        allowInAnyScope(
                 permission,
                 name,
                 (scope, call) ->
-                        scope.isAll()
+                        scope.isClusterWide()
                                 ? call.on(scope.api())
-                                : within.apply(scope, argument.cast(call.argument())));
+                                : scopedRule.apply(scope, argumentType.cast(call.argument())));
     }
 
-    private void scoped(Permission permission, String name, Function<ClientScope, Object> within) {
-        scoped(permission, name, Void.class, (scope, _) -> within.apply(scope));
+    private void allowScoped(
+            Permission permission, String name, Function<ClientScope, Object> scopedRule) {
+        allowScoped(permission, name, Void.class, (scope, _) -> scopedRule.apply(scope));
     }
 
     /** Requires the permission in any scope, and applies {@code rule} even if the scope is the whole cluster. */
-    private <A> void judged(
+    private <A> void allowByRule(
             Permission permission,
             String name,
-            Class<A> argument,
+            Class<A> argumentType,
             BiFunction<ClientScope, A, Object> rule) {
-        somewhere(
+        allowInAnyScope(
                 permission,
                 name,
-                (scope, call) -> rule.apply(scope, argument.cast(call.argument())));
+                (scope, call) -> rule.apply(scope, argumentType.cast(call.argument())));
     }
 
-    private void somewhere(
+    private void allowInAnyScope(
             Permission permission, String name, BiFunction<ClientScope, Apis.Call, Object> rule) {
         put(
                 name,
-                (any, call) -> {
-                    ClientScope scope = any.to(permission);
+                (callerScope, call) -> {
+                    ClientScope scope = callerScope.withPermission(permission);
                     if (!scope.rights().maySomewhere(permission)) {
                         throw scope.refusal(permission.deed());
                     }
@@ -351,17 +374,17 @@ final class AccessRules {
                 Arrays.stream(NodeApi.class.getMethods())
                         .filter(m -> m.getName().equals(name))
                         .count();
-        if (methods != 1 || rules.put(name, rule) != null) {
+        if (methods != 1 || rulesByMethod.put(name, rule) != null) {
             throw new IllegalStateException(
                     name + " must be one method of NodeApi, and have one rule");
         }
     }
 
     /** Makes the call if its rule allows it. */
-    Object answer(Apis.Call call, ClientScope scope) {
-        BiFunction<ClientScope, Apis.Call, Object> rule = rules.get(call.name());
+    Object invoke(Apis.Call call, ClientScope scope) {
+        BiFunction<ClientScope, Apis.Call, Object> rule = rulesByMethod.get(call.name());
         return rule == null
-                ? call.on(scope.to(Permission.ADMINISTER).forAll())
+                ? call.on(scope.withPermission(Permission.ADMINISTER).forCluster())
                 : rule.apply(scope, call);
     }
 }

@@ -16,27 +16,27 @@ public interface ApprovalClusterAccess {
     ClusterState state();
 
     /** Runs an operation at the leader of the active site, which may be this node. */
-    <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here);
+    <T> T atLeader(Function<NodeApi, T> remote, Supplier<T> local);
 
     /** Writes in order, bypassing the ack policy, since the pending request may be to change that policy. */
     Saved<?> write(List<StateCommand> commands);
 
     /** Returns the implementation that a running node uses. */
-    static ApprovalClusterAccess of(RaftClusterStateStore log, LeaderRouter router) {
+    static ApprovalClusterAccess of(RaftClusterStateStore stateStore, LeaderRouter router) {
         return new ApprovalClusterAccess() {
             @Override
             public ClusterState state() {
-                return log.state();
+                return stateStore.state();
             }
 
             @Override
-            public <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here) {
-                return router.write(there, here);
+            public <T> T atLeader(Function<NodeApi, T> remote, Supplier<T> local) {
+                return router.write(remote, local);
             }
 
             @Override
             public Saved<?> write(List<StateCommand> commands) {
-                return router.written(commands);
+                return router.writeLocally(commands);
             }
         };
     }

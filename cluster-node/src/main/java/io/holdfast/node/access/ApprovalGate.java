@@ -40,33 +40,33 @@ import java.util.stream.Stream;
  * one call at a time, since two individually harmless changes may be harmful together. Thread-safe.
  */
 public final class ApprovalGate implements ApprovalApi {
-    private static final int MOST_WAITING = 50;
-    private static final int MOST_OF_ONE = 10;
-    private static final int MOST_ENDED = 50;
-    private static final int MOST_CHARS = 250_000;
-    private static final int TURN_SECONDS = 20;
-    private static final String LIST = "See: holdfast approval list";
+    private static final int MAX_PENDING = 50;
+    private static final int MAX_PENDING_PER_USER = 10;
+    private static final int MAX_ENDED_REQUESTS = 50;
+    private static final int MAX_REQUEST_CHARS = 250_000;
+    private static final int LOCK_TIMEOUT_SECONDS = 20;
+    private static final String LIST_HINT = "See: holdfast approval list";
 
-    private final String self;
+    private final String nodeId;
     private final NodeApi node;
     private final ApprovalClusterAccess store;
     private final RevocationLookup revocations;
     private final Audit audit;
     private final InstantSource clock;
-    private final ReentrantLock turn = new ReentrantLock(true);
+    private final ReentrantLock lock = new ReentrantLock(true);
 
     /**
-     * @param self this node's id
+     * @param nodeId this node's id
      * @param node all other parts of the API
      */
     public ApprovalGate(
-            String self,
+            String nodeId,
             NodeApi node,
             ApprovalClusterAccess store,
             RevocationLookup revocations,
             Audit audit,
             InstantSource clock) {
-        this.self = self;
+        this.nodeId = nodeId;
         this.node = node;
         this.store = store;
         this.revocations = revocations;
@@ -79,23 +79,23 @@ public final class ApprovalGate implements ApprovalApi {
         return Apis.of(
                 this,
                 Apis.answering(call ->
-                        ApprovalReason.isPossible(call.name())
-                                ? store.atLeader(call::on, () -> judge(call))
+                        ApprovalReason.mayNeedApproval(call.name())
+                                ? store.atLeader(call::on, () -> invokeOrHold(call))
                                 : call.on(node)));
     }
 
     /** Returns a health fact for each pending request, for status and alerts. */
-    public static Stream<HealthChecks.Fact> facts(
+    public static Stream<HealthChecks.Fact> healthFacts(
             ClusterState state, RevocationLookup revocations, Instant now) {
-        ApprovalQuorum tally = new ApprovalQuorum(state, revocations, now);
-        return tally.requests().stream()
-                .filter(tally::waits)
+        ApprovalQuorum quorum = new ApprovalQuorum(state, revocations, now);
+        return quorum.requests().stream()
+                .filter(quorum::isPending)
                 .map(r ->
                         new HealthChecks.Fact.PendingApproval(
-                                r.id(), r.by().name(), r.danger().what()));
+                                r.id(), r.requester().name(), r.danger().action()));
     }
 
-    private ApprovalQuorum tally() {
+    private ApprovalQuorum quorum() {
         return new ApprovalQuorum(store.state(), revocations, clock.instant());
     }
 
@@ -103,13 +103,13 @@ public final class ApprovalGate implements ApprovalApi {
         return Caller.current().orElseThrow();
     }
 
-    private <T> T inTurn(Supplier<T> work) {
+    private <T> T withLock(Supplier<T> work) {
         try {
-            if (turn.tryLock(TURN_SECONDS, TimeUnit.SECONDS)) {
+            if (lock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 try {
                     return work.get();
                 } finally {
-                    turn.unlock();
+                    lock.unlock();
                 }
             }
         } catch (InterruptedException e) {
@@ -121,15 +121,15 @@ public final class ApprovalGate implements ApprovalApi {
                 "Try again in a moment");
     }
 
-    private <T> T atLeader(Function<NodeApi, T> there, Supplier<T> here) {
-        return store.atLeader(there, () -> inTurn(here));
+    private <T> T atLeader(Function<NodeApi, T> remote, Supplier<T> local) {
+        return store.atLeader(remote, () -> withLock(local));
     }
 
-    private static ApiException refused(String why, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, next);
+    private static ApiException refused(String reason, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + reason, hint);
     }
 
-    private Object judge(Apis.Call call) {
+    private Object invokeOrHold(Apis.Call call) {
         Set<Resource.Type> types =
                 ResourceEditDeriver.of(call, store.state())
                         .map(changes -> ResourceEditDeriver.types(changes, store.state()))
@@ -139,10 +139,10 @@ public final class ApprovalGate implements ApprovalApi {
                     "Refused: approval settings and requests cannot be edited directly",
                     "See: holdfast approval --help");
         }
-        if (!tally().isOn()) {
+        if (!quorum().isEnabled()) {
             return call.on(node);
         }
-        return inTurn(() -> {
+        return withLock(() -> {
             Optional<ApprovalReason> danger = ApprovalReason.of(call, store.state(), node);
             if (danger.isEmpty()) {
                 return call.on(node);
@@ -152,40 +152,41 @@ public final class ApprovalGate implements ApprovalApi {
                         "an invitation cannot be combined with changes that need approval",
                         "Request them separately");
             }
-            Request kept =
-                    ask(
+            Request pending =
+                    submit(
                                     call.name(),
                                     ApiJson.print(Objects.requireNonNull(call.argument())),
                                     danger.get())
                             .result();
             throw ApiException.waiting(
                     "Not done yet: your request to "
-                            + kept.what()
+                            + pending.what()
                             + " waits for "
-                            + (kept.signed().isEmpty() ? "two approvers" : "a second person"),
-                    "Have it approved: holdfast approval approve " + kept.id());
+                            + (pending.signed().isEmpty() ? "two approvers" : "a second person"),
+                    "Have it approved: holdfast approval approve " + pending.id());
         });
     }
 
     /** A repeated request by the same user returns the existing one. */
-    private Saved<Request> ask(String call, String argument, ApprovalReason danger) {
-        ApprovalQuorum tally = tally();
-        Approver by = Approver.of(caller());
+    private Saved<Request> submit(String call, String argument, ApprovalReason danger) {
+        ApprovalQuorum quorum = quorum();
+        Approver requester = Approver.of(caller());
         Map<Boolean, List<ApprovalRequest>> all =
-                tally.requests().stream().collect(Collectors.partitioningBy(tally::waits));
+                quorum.requests().stream().collect(Collectors.partitioningBy(quorum::isPending));
         List<ApprovalRequest> waiting = all.getOrDefault(true, List.of());
-        List<ApprovalRequest> own = waiting.stream().filter(r -> r.by().equals(by)).toList();
+        List<ApprovalRequest> own =
+                waiting.stream().filter(r -> r.requester().equals(requester)).toList();
         for (ApprovalRequest known : own) {
             if (known.call().equals(call)
                     && known.argument().equals(argument)
                     && known.danger().equals(danger)) {
-                return saved(known, List.of());
+                return save(known, List.of());
             }
         }
-        if (waiting.size() >= MOST_WAITING || own.size() >= MOST_OF_ONE) {
+        if (waiting.size() >= MAX_PENDING || own.size() >= MAX_PENDING_PER_USER) {
             throw refused(
                     waiting.size() + " requests wait already, " + own.size() + " of them yours",
-                    "Have some approved or rejected. " + LIST);
+                    "Have some approved or rejected. " + LIST_HINT);
         }
         ApprovalRequest request =
                 new ApprovalRequest(
@@ -196,86 +197,88 @@ public final class ApprovalGate implements ApprovalApi {
                         danger,
                         caller().rights(),
                         clock.instant(),
-                        List.of(by),
+                        List.of(requester),
                         State.WAITING,
                         "");
-        if (request.write().resource().info().values().stream().mapToInt(String::length).sum()
-                > MOST_CHARS) {
+        if (request.toCommand().resource().info().values().stream().mapToInt(String::length).sum()
+                > MAX_REQUEST_CHARS) {
             throw refused(
                     "this needs a second person, but is too large to review",
                     "Split it into smaller requests");
         }
-        List<StateCommand> writes = new ArrayList<>(List.of(request.write()));
+        List<StateCommand> writes = new ArrayList<>(List.of(request.toCommand()));
         all.getOrDefault(false, List.of()).stream()
-                .skip(MOST_ENDED)
+                .skip(MAX_ENDED_REQUESTS)
                 .forEach(old ->
                         writes.add(new StateCommand.DeleteResource(old.id(), old.version())));
-        return saved(request, writes);
+        return save(request, writes);
     }
 
-    private Saved<Request> saved(ApprovalRequest request, List<StateCommand> writes) {
-        return store.write(writes).with(tally().view(request, caller()));
+    private Saved<Request> save(ApprovalRequest request, List<StateCommand> writes) {
+        return store.write(writes).with(quorum().view(request, caller()));
     }
 
     @Override
-    public Saved<Request> switchFourEyes(Switch wish) {
+    public Saved<Request> switchFourEyes(Switch request) {
         return atLeader(
-                leader -> leader.switchFourEyes(wish),
+                leader -> leader.switchFourEyes(request),
                 () -> {
                     requirePerson();
-                    if (tally().isOn() == wish.on()) {
+                    if (quorum().isEnabled() == request.on()) {
                         throw refused(
-                                "two-person approval is already " + (wish.on() ? "on" : "off"),
-                                LIST);
+                                "two-person approval is already " + (request.on() ? "on" : "off"),
+                                LIST_HINT);
                     }
-                    return wish.on()
-                            ? ask(
-                                    ApprovalRequest.ON,
+                    return request.on()
+                            ? submit(
+                                    ApprovalRequest.ENABLE_CALL,
                                     "",
-                                    ApprovalReason.plain(
+                                    ApprovalReason.withoutDetails(
                                             "turn on two-person approval",
                                             "Changes that destroy data or protection will need two approvers: at first "
                                                     + caller().id()
                                                     + " and whoever approves this.",
-                                            wish.reason()))
-                            : ask(
-                                    ApprovalRequest.OFF,
+                                            request.reason()))
+                            : submit(
+                                    ApprovalRequest.DISABLE_CALL,
                                     "",
-                                    ApprovalReason.plain(
+                                    ApprovalReason.withoutDetails(
                                             "turn off two-person approval",
                                             "One person alone could destroy data or protection again.",
-                                            wish.reason()));
+                                            request.reason()));
                 });
     }
 
     @Override
-    public Saved<Request> joinFourEyes(Join wish) {
+    public Saved<Request> joinFourEyes(Join request) {
         return atLeader(
-                leader -> leader.joinFourEyes(wish),
+                leader -> leader.joinFourEyes(request),
                 () -> {
                     requirePerson();
-                    Approver by = Approver.of(caller());
-                    if (!tally().isOn()) {
+                    Approver requester = Approver.of(caller());
+                    if (!quorum().isEnabled()) {
                         throw refused("two-person approval is off", "First: holdfast approval on");
                     }
-                    if (tally().people().contains(by)) {
-                        throw refused(by.name() + " is already an approver", LIST);
+                    if (quorum().approvers().contains(requester)) {
+                        throw refused(requester.name() + " is already an approver", LIST_HINT);
                     }
-                    boolean known = tally().people().stream().anyMatch(by::resembles);
-                    return ask(
-                            ApprovalRequest.JOIN,
+                    boolean known =
+                            quorum().approvers().stream().anyMatch(requester::mayBeSamePerson);
+                    return submit(
+                            ApprovalRequest.JOIN_CALL,
                             "",
-                            ApprovalReason.plain(
+                            ApprovalReason.withoutDetails(
                                     "become an approver" + (known ? ", with a new key" : ""),
                                     "Confirm this request's id with "
-                                            + by.name()
+                                            + requester.name()
                                             + " in person: anyone with two approver accounts can approve alone."
                                             + (caller().rights().isAdministrator()
                                                     ? " Unless it is rejected within "
-                                                            + ApprovalQuorum.UNOPPOSED.toDays()
+                                                            + ApprovalQuorum.SELF_APPROVAL_DELAY
+                                                                    .toDays()
                                                             + " days, the requester can approve it alone."
                                                     : ""),
-                                    wish.reason()));
+                                    request.reason()));
                 });
     }
 
@@ -288,42 +291,42 @@ public final class ApprovalGate implements ApprovalApi {
 
     @Override
     public Approvals approvals() {
-        ApprovalQuorum tally = tally();
+        ApprovalQuorum quorum = quorum();
         return new Approvals(
-                tally.isOn(),
-                tally.people().stream().map(Approver::name).sorted().toList(),
-                tally.requests().stream()
-                        .filter(ApprovalGate::concernsCaller)
-                        .map(r -> tally.view(r, caller()))
+                quorum.isEnabled(),
+                quorum.approvers().stream().map(Approver::name).sorted().toList(),
+                quorum.requests().stream()
+                        .filter(ApprovalGate::isVisibleToCaller)
+                        .map(r -> quorum.view(r, caller()))
                         .toList());
     }
 
-    private static boolean concernsCaller(ApprovalRequest request) {
+    private static boolean isVisibleToCaller(ApprovalRequest request) {
         return caller().rights().may(Permission.APPROVE)
-                || request.by().name().equals(caller().id());
+                || request.requester().name().equals(caller().id());
     }
 
-    private ApprovalRequest waiting(UUID id) {
-        ApprovalQuorum tally = tally();
+    private ApprovalRequest requirePending(UUID id) {
+        ApprovalQuorum quorum = quorum();
         ApprovalRequest request =
-                tally.requests().stream()
-                        .filter(r -> r.id().equals(id) && concernsCaller(r))
+                quorum.requests().stream()
+                        .filter(r -> r.id().equals(id) && isVisibleToCaller(r))
                         .findFirst()
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
                                         "There is no request " + id + " for you",
-                                        LIST));
-        if (!tally.waits(request)) {
+                                        LIST_HINT));
+        if (!quorum.isPending(request)) {
             throw refused(
-                    "request " + id + " has ended. " + tally.view(request, caller()).outcome(),
-                    LIST);
+                    "request " + id + " has ended. " + quorum.view(request, caller()).outcome(),
+                    LIST_HINT);
         }
         return request;
     }
 
-    private static String outcome(String how, Verdict verdict) {
-        String reason = ApprovalReason.said(verdict.reason());
+    private static String describeOutcome(String how, Verdict verdict) {
+        String reason = ApprovalReason.sanitize(verdict.reason());
         return how + " by " + caller().id() + (reason.isEmpty() ? "" : ": " + reason);
     }
 
@@ -333,9 +336,9 @@ public final class ApprovalGate implements ApprovalApi {
                 leader -> leader.reject(verdict),
                 () -> {
                     ApprovalRequest ended =
-                            waiting(verdict.request())
-                                    .ended(State.REJECTED, outcome("Rejected", verdict));
-                    return saved(ended, List.of(ended.write()));
+                            requirePending(verdict.request())
+                                    .ended(State.REJECTED, describeOutcome("Rejected", verdict));
+                    return save(ended, List.of(ended.toCommand()));
                 });
     }
 
@@ -345,39 +348,39 @@ public final class ApprovalGate implements ApprovalApi {
     }
 
     private Saved<Request> sign(Verdict verdict) {
-        ApprovalQuorum tally = tally();
+        ApprovalQuorum quorum = quorum();
         Approver signer = Approver.of(caller());
-        ApprovalRequest request = waiting(verdict.request());
-        tally.hindrance(request, signer)
-                .ifPresent(why -> {
+        ApprovalRequest request = requirePending(verdict.request());
+        quorum.refusalReason(request, signer)
+                .ifPresent(reason -> {
                     throw ApiException.forbidden(
-                            "Refused your approval. " + why,
+                            "Refused your approval. " + reason,
                             "See the approvers: holdfast approval list");
                 });
         ApprovalRequest signed = request.signedBy(signer);
-        if (!tally.isEnough(signed) && !tally.isUnopposed(request, signer)) {
-            return saved(signed, List.of(signed.write()));
+        if (!quorum.hasQuorum(signed) && !quorum.canSelfApprove(request, signer)) {
+            return save(signed, List.of(signed.toCommand()));
         }
         // Execute first, then mark as done. If the leader fails in between, the request stays
         // pending, and the cluster state applies a retry only once.
-        tally.changeOfList(signed)
-                .ifPresentOrElse(change -> store.write(List.of(change)), () -> carryOut(signed));
+        quorum.approverListChange(signed)
+                .ifPresentOrElse(change -> store.write(List.of(change)), () -> execute(signed));
         audit.note(
                 new Deed(
-                        request.by().name(),
+                        request.requester().name(),
                         "carry out request",
                         request.id().toString(),
                         Deed.Result.DONE,
-                        request.danger().what()
+                        request.danger().action()
                                 + "; signed by "
                                 + signed.signers().stream()
                                         .map(Approver::name)
                                         .collect(Collectors.joining(", "))
                                 + ". "
                                 + String.join("; ", request.danger().details())));
-        ApprovalRequest done = signed.ended(State.DONE, outcome("Approved", verdict));
+        ApprovalRequest done = signed.ended(State.DONE, describeOutcome("Approved", verdict));
         try {
-            return saved(done, List.of(done.write()));
+            return save(done, List.of(done.toCommand()));
         } catch (ApiException e) {
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
@@ -385,7 +388,7 @@ public final class ApprovalGate implements ApprovalApi {
                             + done.id()
                             + " was carried out, and may still be listed as waiting: "
                             + e.getMessage(),
-                    LIST,
+                    LIST_HINT,
                     null,
                     null,
                     e);
@@ -393,10 +396,10 @@ public final class ApprovalGate implements ApprovalApi {
     }
 
     /** Executes the call under the requester's name and rights. It is never forwarded to another node. */
-    private void carryOut(ApprovalRequest request) {
-        Apis.Call call = call(request);
+    private void execute(ApprovalRequest request) {
+        Apis.Call call = parseCall(request);
         if (ApprovalReason.of(call, store.state(), node)
-                .filter(now -> !now.isWithin(request.danger()))
+                .filter(now -> !now.isCoveredBy(request.danger()))
                 .isPresent()) {
             throw refused(
                     "the configuration has changed, and request "
@@ -404,19 +407,19 @@ public final class ApprovalGate implements ApprovalApi {
                             + " would no longer do what it says",
                     "Reject it, and submit a new request");
         }
-        Caller asker =
+        Caller requester =
                 new Caller(
                         PeerIdentity.OPERATOR,
-                        request.by().name(),
-                        self,
+                        request.requester().name(),
+                        nodeId,
                         request::id,
                         request.rights(),
                         null);
-        ScopedValue.where(Caller.CURRENT, asker)
-                .run(() -> call.on(Authorizer.before(node, store::state, clock)));
+        ScopedValue.where(Caller.CURRENT, requester)
+                .run(() -> call.on(Authorizer.wrap(node, store::state, clock)));
     }
 
-    private static Apis.Call call(ApprovalRequest request) {
+    private static Apis.Call parseCall(ApprovalRequest request) {
         Method method =
                 Arrays.stream(NodeApi.class.getMethods())
                         .filter(m -> m.getName().equals(request.call()))

@@ -23,72 +23,75 @@ import java.util.stream.Stream;
 
 /** Decides which signatures count, and whether they suffice, in one cluster state. Pure. */
 final class ApprovalQuorum {
-    static final Duration LIFE = Duration.ofDays(30);
+    static final Duration REQUEST_TTL = Duration.ofDays(30);
 
     /** Recovery from lost keys: an administrator may approve their own request to join if nobody rejects it within this period. */
-    static final Duration UNOPPOSED = Duration.ofDays(14);
+    static final Duration SELF_APPROVAL_DELAY = Duration.ofDays(14);
 
-    private static final String NAME = "people";
+    private static final String APPROVERS_KEY = "people";
 
-    private final ClusterState record;
+    private final ClusterState state;
     private final RevocationLookup revocations;
     private final Instant now;
 
-    ApprovalQuorum(ClusterState record, RevocationLookup revocations, Instant now) {
-        this.record = record;
+    ApprovalQuorum(ClusterState state, RevocationLookup revocations, Instant now) {
+        this.state = state;
         this.revocations = revocations;
         this.now = now;
     }
 
-    private Optional<Resource> list() {
-        return record.resource(Resource.Type.FOUR_EYES, NAME).map(VersionedResource::resource);
+    private Optional<Resource> approverResource() {
+        return state.resource(Resource.Type.FOUR_EYES, APPROVERS_KEY)
+                .map(VersionedResource::resource);
     }
 
-    boolean isOn() {
-        return list().isPresent();
+    boolean isEnabled() {
+        return approverResource().isPresent();
     }
 
-    List<Approver> people() {
-        return list().stream()
-                .flatMap(r -> Approver.parse(r.info().getOrDefault(NAME, "")).stream())
+    List<Approver> approvers() {
+        return approverResource().stream()
+                .flatMap(r -> Approver.parse(r.info().getOrDefault(APPROVERS_KEY, "")).stream())
                 .filter(s -> !s.isRevoked(revocations))
                 .toList();
     }
 
     /** Returns the command that updates the approver list, or empty if the request is not about that list. */
-    Optional<StateCommand> changeOfList(ApprovalRequest request) {
+    Optional<StateCommand> approverListChange(ApprovalRequest request) {
         UUID id =
-                list().map(Resource::id)
+                approverResource()
+                        .map(Resource::id)
                         .orElseGet(() ->
                                 UUID.nameUUIDFromBytes(
                                         request.id().toString().getBytes(StandardCharsets.UTF_8)));
         return switch (request.call()) {
-            case ApprovalRequest.ON -> Optional.of(listing(id, request.signers()));
-            case ApprovalRequest.JOIN ->
+            case ApprovalRequest.ENABLE_CALL -> Optional.of(putApprovers(id, request.signers()));
+            case ApprovalRequest.JOIN_CALL ->
                     Optional.of(
-                            listing(
+                            putApprovers(
                                     id,
                                     Stream.concat(
-                                                    people().stream()
+                                                    approvers().stream()
                                                             .filter(s ->
-                                                                    !s.resembles(request.by())),
-                                                    Stream.of(request.by()))
+                                                                    !s.mayBeSamePerson(
+                                                                            request.requester())),
+                                                    Stream.of(request.requester()))
                                             .toList()));
-            case ApprovalRequest.OFF ->
+            case ApprovalRequest.DISABLE_CALL ->
                     Optional.of(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
             default -> Optional.empty();
         };
     }
 
-    private static StateCommand listing(UUID id, List<Approver> people) {
+    private static StateCommand putApprovers(UUID id, List<Approver> approvers) {
         return new StateCommand.PutResource(
                 new Resource(
                         id,
                         "",
                         "",
-                        NAME,
+                        APPROVERS_KEY,
                         Resource.Type.FOUR_EYES,
-                        Map.of(NAME, Approver.print(people)),
+                        Map.of(APPROVERS_KEY, Approver.format(approvers)),
                         Optional.empty(),
                         Map.of()),
                 StateCommand.ANY_VERSION);
@@ -96,92 +99,92 @@ final class ApprovalQuorum {
 
     /** Returns all requests: pending ones first, then newest first. */
     List<ApprovalRequest> requests() {
-        return record.resources(Resource.Type.APPROVAL).stream()
+        return state.resources(Resource.Type.APPROVAL).stream()
                 .map(ApprovalRequest::of)
                 .sorted(
-                        Comparator.comparing(this::waits)
-                                .thenComparing(ApprovalRequest::asked)
+                        Comparator.comparing(this::isPending)
+                                .thenComparing(ApprovalRequest::requestedAt)
                                 .reversed())
                 .toList();
     }
 
-    boolean waits(ApprovalRequest request) {
-        return request.state() == State.WAITING && lapse(request).isEmpty();
+    boolean isPending(ApprovalRequest request) {
+        return request.state() == State.WAITING && lapseReason(request).isEmpty();
     }
 
-    private Optional<String> lapse(ApprovalRequest request) {
-        if (request.by().isRevoked(revocations)) {
-            return Optional.of(request.by().name() + " was revoked");
+    private Optional<String> lapseReason(ApprovalRequest request) {
+        if (request.requester().isRevoked(revocations)) {
+            return Optional.of(request.requester().name() + " was revoked");
         }
-        if (isOn() == request.call().equals(ApprovalRequest.ON)) {
+        if (isEnabled() == request.call().equals(ApprovalRequest.ENABLE_CALL)) {
             return Optional.of(
                     "Two-person approval was turned "
-                            + (isOn() ? "on" : "off")
+                            + (isEnabled() ? "on" : "off")
                             + " in the meantime");
         }
-        return Optional.of("Nobody decided within " + LIFE.toDays() + " days")
-                .filter(_ -> now.isAfter(request.asked().plus(LIFE)));
+        return Optional.of("Nobody decided within " + REQUEST_TTL.toDays() + " days")
+                .filter(_ -> now.isAfter(request.requestedAt().plus(REQUEST_TTL)));
     }
 
-    private List<Approver> counted(ApprovalRequest request) {
-        return request.call().equals(ApprovalRequest.ON)
+    private List<Approver> validSigners(ApprovalRequest request) {
+        return request.call().equals(ApprovalRequest.ENABLE_CALL)
                 ? request.signers()
-                : request.signers().stream().filter(people()::contains).toList();
+                : request.signers().stream().filter(approvers()::contains).toList();
     }
 
-    boolean isEnough(ApprovalRequest request) {
-        return counted(request).size() >= 2;
+    boolean hasQuorum(ApprovalRequest request) {
+        return validSigners(request).size() >= 2;
     }
 
-    boolean isUnopposed(ApprovalRequest request, Approver signer) {
-        return request.call().equals(ApprovalRequest.JOIN)
-                && request.by().equals(signer)
+    boolean canSelfApprove(ApprovalRequest request, Approver signer) {
+        return request.call().equals(ApprovalRequest.JOIN_CALL)
+                && request.requester().equals(signer)
                 && request.rights().isAdministrator()
-                && now.isAfter(request.asked().plus(UNOPPOSED));
+                && now.isAfter(request.requestedAt().plus(SELF_APPROVAL_DELAY));
     }
 
     /** Returns why the signer's approval would not count, or empty if it would. */
-    Optional<String> hindrance(ApprovalRequest request, Approver signer) {
-        if (isUnopposed(request, signer)) {
+    Optional<String> refusalReason(ApprovalRequest request, Approver signer) {
+        if (canSelfApprove(request, signer)) {
             return Optional.empty();
         }
         if (signer.isToken()) {
             return Optional.of("A token cannot be an approver");
         }
         if (request.signers().contains(signer)
-                || counted(request).stream().anyMatch(signer::resembles)) {
+                || validSigners(request).stream().anyMatch(signer::mayBeSamePerson)) {
             return Optional.of("You have signed it already: it needs another person");
         }
         return Optional.of("Your key is not on the list of approvers")
-                .filter(_ -> isOn() && !people().contains(signer));
+                .filter(_ -> isEnabled() && !approvers().contains(signer));
     }
 
     /** The request as a caller sees it. Reads are unsigned, so the caller is matched by name. */
     ApprovalApi.Request view(ApprovalRequest request, Caller caller) {
         Approver signer =
-                Stream.concat(request.signers().stream(), people().stream())
+                Stream.concat(request.signers().stream(), approvers().stream())
                         .filter(s -> s.name().equals(caller.id()))
                         .findFirst()
                         .orElse(new Approver(caller.id(), "", now));
-        Optional<String> lapse = lapse(request).filter(_ -> request.state() == State.WAITING);
+        Optional<String> lapse = lapseReason(request).filter(_ -> request.state() == State.WAITING);
         ApprovalReason reason = request.danger();
         String hindrance =
-                !waits(request)
+                !isPending(request)
                         ? "It has ended"
                         : caller.rights().may(Permission.APPROVE)
-                                ? hindrance(request, signer).orElse(null)
+                                ? refusalReason(request, signer).orElse(null)
                                 : "Only administrators and security officers can approve";
         return new ApprovalApi.Request(
                 request.id(),
                 lapse.isPresent() ? State.LAPSED : request.state(),
-                reason.what(),
+                reason.action(),
                 reason.harm(),
                 reason.details(),
-                request.by().name(),
+                request.requester().name(),
                 reason.reason(),
-                moment(request.asked()),
-                moment(request.asked().plus(LIFE)),
-                (waits(request) ? counted(request) : request.signers())
+                moment(request.requestedAt()),
+                moment(request.requestedAt().plus(REQUEST_TTL)),
+                (isPending(request) ? validSigners(request) : request.signers())
                         .stream().map(Approver::name).toList(),
                 lapse.orElse(request.outcome()),
                 hindrance);

@@ -34,27 +34,27 @@ import org.jspecify.annotations.Nullable;
  * @param details everything that would change
  * @param reason the requester's justification
  */
-record ApprovalReason(String what, List<String> harm, List<String> details, String reason) {
-    private static final int MOST_SAID = 300;
+record ApprovalReason(String action, List<String> harm, List<String> details, String reason) {
+    private static final int MAX_TEXT_CHARS = 300;
 
     /** Names and reasons are untrusted, so each is reduced to one line. */
     ApprovalReason {
-        what = LogSanitizer.of(what, MOST_SAID);
+        action = LogSanitizer.of(action, MAX_TEXT_CHARS);
         harm = harm.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
         details = details.stream().map(line -> LogSanitizer.of(line, Integer.MAX_VALUE)).toList();
-        reason = said(reason);
+        reason = sanitize(reason);
     }
 
-    static String said(@Nullable String reason) {
-        return reason == null ? "" : LogSanitizer.of(reason, MOST_SAID);
+    static String sanitize(@Nullable String reason) {
+        return reason == null ? "" : LogSanitizer.of(reason, MAX_TEXT_CHARS);
     }
 
-    static ApprovalReason plain(String what, String harm, @Nullable String reason) {
-        return new ApprovalReason(what, List.of(harm), List.of(), said(reason));
+    static ApprovalReason withoutDetails(String what, String harm, @Nullable String reason) {
+        return new ApprovalReason(what, List.of(harm), List.of(), sanitize(reason));
     }
 
     /** Whether some calls of this name are dangerous. A failover, the restore of one client and a revocation never wait. */
-    static boolean isPossible(String call) {
+    static boolean mayNeedApproval(String call) {
         return Set.of(
                         "putResource",
                         "deleteResource",
@@ -78,51 +78,51 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
     static Optional<ApprovalReason> of(Apis.Call call, ClusterState state, NodeApi node) {
         return switch (call.argument()) {
             case Requests.Expire e ->
-                    Optional.of(expiry(e, e.pieces().stream().map(node::piece).toList()));
+                    Optional.of(forExpiry(e, e.pieces().stream().map(node::piece).toList()));
             case GroupRestoreApi.GroupStart start ->
                     GroupRestoreRecord.find(state, start.id())
                             .filter(job -> !job.terms().dryRun())
-                            .map(job -> overwriting(job, start.reason()));
-            case Requests.Release r -> Optional.of(release(r, state));
+                            .map(job -> forGroupRestore(job, start.reason()));
+            case Requests.Release r -> Optional.of(forHoldRelease(r, state));
             case Requests.Abandon a ->
                     Optional.of(
-                            plain(
+                            withoutDetails(
                                     "declare site " + Site.ofWord(a.site()).word() + " lost",
                                     "What that site alone may still refer to is not kept for its sake any more.",
                                     a.reason()));
             case SiteApi.SiteChange c
                     when c.hosts().isEmpty()
                             && c.node() == null
-                            && StateQueries.in(state).mbr().has(Site.ofWord(c.site())) ->
-                    Optional.of(removal(Site.ofWord(c.site())));
+                            && StateQueries.of(state).mbr().has(Site.ofWord(c.site())) ->
+                    Optional.of(forSiteRemoval(Site.ofWord(c.site())));
             case Requests.ChooseAckPolicy p
                     when state.ackPolicy() == AckPolicy.PROTECTION
                             && AckPolicy.ofWord(p.policy()) != AckPolicy.PROTECTION ->
                     Optional.of(
-                            plain(
+                            withoutDetails(
                                     "choose ack policy availability",
                                     "Writes would be taken that one site alone has.",
                                     p.reason()));
             case Requests.AutoFailover a when state.autoFailover() && !a.on() ->
                     Optional.of(
-                            plain(
+                            withoutDetails(
                                     "switch automatic failover off",
                                     "DR would take over by command only.",
                                     a.reason()));
             case null, default ->
                     ResourceEditDeriver.of(call, state)
-                            .map(changes -> edit(changes, state))
+                            .map(changes -> forResourceChanges(changes, state))
                             .filter(danger -> !danger.harm.isEmpty());
         };
     }
 
-    private static ApprovalReason expiry(Requests.Expire request, List<PieceView> pieces) {
+    private static ApprovalReason forExpiry(Requests.Expire request, List<PieceView> pieces) {
         List<String> what = new ArrayList<>();
         if (!pieces.isEmpty()) {
             what.add(
                     pieces.size()
                             + (pieces.size() == 1 ? " backup of " : " backups of ")
-                            + DestructiveChanges.some(
+                            + DestructiveChanges.abbreviate(
                                     pieces.stream()
                                             .map(PieceView::clientName)
                                             .distinct()
@@ -149,10 +149,10 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                                         + ", "
                                         + Sizes.of(p.sizeBytes()))
                         .toList(),
-                said(request.reason()));
+                sanitize(request.reason()));
     }
 
-    private static ApprovalReason release(Requests.Release request, ClusterState state) {
+    private static ApprovalReason forHoldRelease(Requests.Release request, ClusterState state) {
         LegalHold hold =
                 state.holds().stream()
                         .filter(h -> h.id().equals(request.hold()))
@@ -165,17 +165,21 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
         String held =
                 hold.client()
                         .map(id ->
-                                ResourceEditDeriver.stored(state, id)
+                                ResourceEditDeriver.findResource(state, id)
                                         .map(ResourceEditDeriver::name)
                                         .orElse("client " + id))
                         .orElseGet(() -> "piece " + hold.piece().orElseThrow());
-        return plain(
+        return withoutDetails(
                 "release the legal hold on " + held,
-                "What " + hold.who() + " has held (" + said(hold.reason()) + ") may expire again.",
+                "What "
+                        + hold.who()
+                        + " has held ("
+                        + sanitize(hold.reason())
+                        + ") may expire again.",
                 request.reason());
     }
 
-    private static ApprovalReason overwriting(GroupRestoreRecord job, @Nullable String reason) {
+    private static ApprovalReason forGroupRestore(GroupRestoreRecord job, @Nullable String reason) {
         GroupRestoreRecord.Terms terms = job.terms();
         List<String> details = new ArrayList<>(List.of("group restore " + job.id()));
         for (GroupRestoreApi.GroupRule rule : terms.rules()) {
@@ -200,10 +204,10 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                                 + Counts.of(terms.devices(), "device")
                                 + " are replaced; what no backup has of them is lost."),
                 details,
-                said(reason));
+                sanitize(reason));
     }
 
-    private static ApprovalReason removal(Site site) {
+    private static ApprovalReason forSiteRemoval(Site site) {
         return new ApprovalReason(
                 "remove site " + site.word(),
                 List.of(
@@ -215,25 +219,27 @@ record ApprovalReason(String what, List<String> harm, List<String> details, Stri
                 "");
     }
 
-    private static ApprovalReason edit(Requests.Changes changes, ClusterState state) {
-        List<String> harm = DestructiveChanges.of(state, changes).lines();
+    private static ApprovalReason forResourceChanges(Requests.Changes changes, ClusterState state) {
+        List<String> harm = DestructiveChanges.of(state, changes).describe();
         List<String> names =
                 Stream.concat(
                                 changes.put().stream().map(ResourceView::toResource),
                                 changes.delete().stream()
                                         .flatMap(id ->
-                                                ResourceEditDeriver.stored(state, id).stream()))
+                                                ResourceEditDeriver.findResource(state, id)
+                                                        .stream()))
                         .map(ResourceEditDeriver::name)
                         .toList();
         return new ApprovalReason(
-                (changes.put().isEmpty() ? "remove " : "change ") + DestructiveChanges.some(names),
+                (changes.put().isEmpty() ? "remove " : "change ")
+                        + DestructiveChanges.abbreviate(names),
                 harm,
-                ResourceEditDeriver.lines(changes, state),
+                ResourceEditDeriver.describe(changes, state),
                 "");
     }
 
     /** Whether all harm and details of this reason were also part of {@code shown}. */
-    boolean isWithin(ApprovalReason shown) {
+    boolean isCoveredBy(ApprovalReason shown) {
         return Set.copyOf(shown.harm).containsAll(harm)
                 && Set.copyOf(shown.details).containsAll(details);
     }

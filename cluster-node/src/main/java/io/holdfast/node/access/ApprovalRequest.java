@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * An approval request: the typed view of a resource of type {@code approval}. Only the leader writes one.
  *
  * @param version of the resource that it was read from
- * @param call the name of a method of {@link NodeApi}, or {@link #ON}, {@link #OFF} or {@link #JOIN}
+ * @param call the name of a method of {@link NodeApi}, or {@link #ENABLE_CALL}, {@link #DISABLE_CALL} or {@link #JOIN_CALL}
  * @param argument of that method, as JSON
  * @param rights the requester's, with which the call is executed
  * @param signers the requester, then the approvers
@@ -32,13 +32,13 @@ record ApprovalRequest(
         String argument,
         ApprovalReason danger,
         Rights rights,
-        Instant asked,
+        Instant requestedAt,
         List<Approver> signers,
         State state,
         String outcome) {
-    static final String ON = "four eyes on";
-    static final String OFF = "four eyes off";
-    static final String JOIN = "four eyes join";
+    static final String ENABLE_CALL = "four eyes on";
+    static final String DISABLE_CALL = "four eyes off";
+    static final String JOIN_CALL = "four eyes join";
 
     static ApprovalRequest of(VersionedResource stored) {
         JsonView info = Json.strings(stored.resource().info()).view();
@@ -60,17 +60,17 @@ record ApprovalRequest(
     }
 
     /** Returns the command that stores this request. The command fails if the request was modified since it was read. */
-    StateCommand.PutResource write() {
+    StateCommand.PutResource toCommand() {
         Map<String, String> info = new HashMap<>();
         info.put("call", call);
         info.put("argument", argument);
-        info.put("what", danger.what());
+        info.put("what", danger.action());
         info.put("harm", String.join("\n", danger.harm()));
         info.put("details", String.join("\n", danger.details()));
         info.put("reason", danger.reason());
         info.put("rights", rights.toString());
-        info.put("asked", asked.toString());
-        info.put("signers", Approver.print(signers));
+        info.put("asked", requestedAt.toString());
+        info.put("signers", Approver.format(signers));
         info.put("state", state.name());
         info.put("outcome", outcome);
         return new StateCommand.PutResource(
@@ -86,7 +86,7 @@ record ApprovalRequest(
                 version);
     }
 
-    Approver by() {
+    Approver requester() {
         return signers.getFirst();
     }
 
@@ -98,24 +98,24 @@ record ApprovalRequest(
                 argument,
                 danger,
                 rights,
-                asked,
+                requestedAt,
                 Stream.concat(signers.stream(), Stream.of(signer)).distinct().toList(),
                 state,
                 outcome);
     }
 
     /** Returns a copy in a final state, without the argument and details, which may be large. */
-    ApprovalRequest ended(State how, String words) {
+    ApprovalRequest ended(State finalState, String outcomeText) {
         return new ApprovalRequest(
                 id,
                 version,
                 call,
                 "",
-                new ApprovalReason(danger.what(), danger.harm(), List.of(), danger.reason()),
+                new ApprovalReason(danger.action(), danger.harm(), List.of(), danger.reason()),
                 rights,
-                asked,
+                requestedAt,
                 signers,
-                how,
-                words);
+                finalState,
+                outcomeText);
     }
 }

@@ -41,13 +41,13 @@ record Approver(String name, String key, Instant since) {
                 .toList();
     }
 
-    static String print(List<Approver> signers) {
+    static String format(List<Approver> signers) {
         return signers.stream()
                 .map(s -> s.name + " " + s.key + " " + s.since)
                 .collect(Collectors.joining("\n"));
     }
 
-    boolean resembles(Approver other) {
+    boolean mayBeSamePerson(Approver other) {
         return name.equals(other.name) || key.equals(other.key);
     }
 

@@ -20,7 +20,8 @@ public final class Authorizer {
     private Authorizer() {}
 
     /** Wraps a node's API so that each call is authorized for the current caller. */
-    public static NodeApi before(NodeApi node, Supplier<ClusterState> record, InstantSource clock) {
+    public static NodeApi wrap(
+            NodeApi node, Supplier<ClusterState> clusterState, InstantSource clock) {
         return Apis.answering(call -> {
             Caller caller =
                     Caller.current()
@@ -32,13 +33,17 @@ public final class Authorizer {
                 return call.on(node);
             }
             if (caller.rights().isOwner()) {
-                return new OwnerAccessRules(caller, record.get(), node, clock.instant())
-                        .answer(call);
+                return new OwnerAccessRules(caller, clusterState.get(), node, clock.instant())
+                        .invoke(call);
             }
-            return RULES.answer(
+            return RULES.invoke(
                     call,
                     new ClientScope(
-                            caller, Permission.ADMINISTER, record.get(), node, clock.instant()));
+                            caller,
+                            Permission.ADMINISTER,
+                            clusterState.get(),
+                            node,
+                            clock.instant()));
         });
     }
 }

@@ -44,7 +44,7 @@ final class ClientScope {
         return state;
     }
 
-    String who() {
+    String callerId() {
         return caller.id();
     }
 
@@ -57,58 +57,58 @@ final class ClientScope {
     }
 
     /** Returns the same caller's scope for another permission. */
-    ClientScope to(Permission other) {
+    ClientScope withPermission(Permission other) {
         return new ClientScope(caller, other, state, api, now);
     }
 
-    boolean isAll() {
+    boolean isClusterWide() {
         return rights().may(permission);
     }
 
     /** Whether the client is in scope. A deleted client is in no limited scope. */
-    boolean has(@Nullable UUID client) {
-        return isAll() || (client != null && has(state.resource(client)));
+    boolean contains(@Nullable UUID client) {
+        return isClusterWide() || (client != null && contains(state.resource(client)));
     }
 
     /** Whether the client is in scope, given its name or id as for {@link StateQueries#client(String)}. */
-    boolean has(@Nullable String client) {
-        return isAll()
+    boolean contains(@Nullable String client) {
+        return isClusterWide()
                 || (client != null
-                        && has(
+                        && contains(
                                 state.resource(Resource.Type.CLIENT, client)
                                         .or(() ->
-                                                StateQueries.uuid(client)
+                                                StateQueries.parseUuid(client)
                                                         .flatMap(state::resource))));
     }
 
-    private boolean has(Optional<VersionedResource> client) {
-        return client.map(VersionedResource::resource).filter(this::has).isPresent();
+    private boolean contains(Optional<VersionedResource> client) {
+        return client.map(VersionedResource::resource).filter(this::contains).isPresent();
     }
 
-    boolean has(Resource client) {
+    boolean contains(Resource client) {
         return client.type() == Resource.Type.CLIENT && rights().may(permission, client);
     }
 
     List<Resource> clients() {
         return state.resources(Resource.Type.CLIENT).stream()
                 .map(VersionedResource::resource)
-                .filter(this::has)
+                .filter(this::contains)
                 .toList();
     }
 
     /** Returns the items whose client is in scope. */
-    <T> List<T> only(List<T> things, Function<T, @Nullable UUID> client) {
-        return things.stream().filter(t -> has(client.apply(t))).toList();
+    <T> List<T> filter(List<T> items, Function<T, @Nullable UUID> client) {
+        return items.stream().filter(t -> contains(client.apply(t))).toList();
     }
 
     /** Returns the API if the client is in scope. The refusal does not reveal whether the client exists. */
     NodeApi forClient(@Nullable String client) {
-        return when(has(client), client == null ? "all clients" : "client " + client);
+        return require(contains(client), client == null ? "all clients" : "client " + client);
     }
 
     /** Returns the API if the backup's client is in scope. Queries the catalogs. */
     NodeApi forPiece(UUID piece) {
-        return when(isAll() || has(api.piece(piece).client()), "backup " + piece);
+        return require(isClusterWide() || contains(api.piece(piece).client()), "backup " + piece);
     }
 
     /** Returns the API if both the backup's client and the reading client, if given, are in scope. */
@@ -118,28 +118,29 @@ final class ClientScope {
     }
 
     /** Returns the API if the scope is the whole cluster. */
-    NodeApi forAll() {
-        return when(isAll(), "the whole cluster");
+    NodeApi forCluster() {
+        return require(isClusterWide(), "the whole cluster");
     }
 
     /** Returns the API if {@code allowed}, and otherwise throws a refusal that names {@code target}. */
-    NodeApi when(boolean allowed, String what) {
+    NodeApi require(boolean allowed, String target) {
         if (!allowed) {
             throw refusal(
-                    permission.deed() + (rights().maySomewhere(permission) ? " for " + what : ""));
+                    permission.deed()
+                            + (rights().maySomewhere(permission) ? " for " + target : ""));
         }
         return api;
     }
 
     /** @param action phrased to follow "may not" */
-    ApiException refusal(String deed) {
+    ApiException refusal(String action) {
         String roles =
                 Arrays.stream(Rights.Role.values())
                         .filter(role -> role.permissions().contains(permission))
                         .map(Rights.Role::title)
                         .collect(Collectors.joining(" or "));
         return ApiException.forbidden(
-                "Refused: " + caller.id() + " (" + rights().title() + ") may not " + deed,
+                "Refused: " + caller.id() + " (" + rights().title() + ") may not " + action,
                 permission == Permission.VIEW
                         ? "Ask an administrator for a role with that scope"
                         : "Ask somebody with the role " + roles + " to do it");

@@ -42,13 +42,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnerAccessRules {
     /** Per client in 24 hours. Under a policy that keeps a fixed number of backups, each new backup expires an old one. */
-    static final int BACKUPS_A_DAY = 3;
+    static final int MAX_BACKUPS_PER_DAY = 3;
 
     /** Per client in 24 hours, whatever the outcome, because the cluster state keeps a limited number of jobs. */
-    static final int JOBS_A_DAY = 60;
+    static final int MAX_JOBS_PER_DAY = 60;
 
-    private static final int MOST_PIECES = 500;
-    private static final int MOST_DAYS = 31;
+    private static final int MAX_LISTED_BACKUPS = 500;
+    private static final int MAX_HISTORY_DAYS = 31;
 
     private final Caller caller;
     private final ClusterState state;
@@ -63,7 +63,7 @@ final class OwnerAccessRules {
     }
 
     /** Makes the call if a data owner is allowed to. */
-    Object answer(Apis.Call call) {
+    Object invoke(Apis.Call call) {
         return switch (call.name()) {
             // These calls reveal no client, or only the caller's own.
             case "standing",
@@ -73,42 +73,45 @@ final class OwnerAccessRules {
                     "changeSettings",
                     "readDownload" ->
                     call.on(node);
-            case "messages" -> node.messages(client(argument(call, String.class)).id().toString());
+            case "messages" ->
+                    node.messages(ownedClient(argument(call, String.class)).id().toString());
             case "writeMessage" -> {
                 OwnerApi.Writing writing = argument(call, OwnerApi.Writing.class);
                 yield node.writeMessage(
                         new OwnerApi.Writing(
-                                client(writing.client()).id().toString(), writing.text()));
+                                ownedClient(writing.client()).id().toString(), writing.text()));
             }
             case "acknowledge" -> {
                 argument(call, OwnerApi.Acknowledgement.class)
                         .ids()
                         .forEach(id -> {
-                            var _ = client(String.valueOf(id));
+                            var _ = ownedClient(String.valueOf(id));
                         });
                 yield call.on(node);
             }
-            case "find" -> versions(argument(call, FindApi.Search.class));
+            case "find" -> findVersions(argument(call, FindApi.Search.class));
             case "history" -> history(argument(call, HistoryApi.Period.class));
-            case "verdicts" -> node.verdicts(client(argument(call, String.class)).id().toString());
-            case "pieces" -> node.pieces(own(argument(call, Requests.PieceFilter.class)));
+            case "verdicts" ->
+                    node.verdicts(ownedClient(argument(call, String.class)).id().toString());
+            case "pieces" ->
+                    node.pieces(restrictToOwned(argument(call, Requests.PieceFilter.class)));
             case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
-            case "piece" -> piece(argument(call, UUID.class));
+            case "piece" -> ownedBackup(argument(call, UUID.class));
             case "ls" -> list(argument(call, Requests.Listing.class));
             case "changes" -> {
                 var both = argument(call, BrowseApi.Comparison.class);
-                yield about(call, both.piece(), both.since());
+                yield invokeIfOwned(call, both.piece(), both.since());
             }
-            case "downloadable" -> about(call, argument(call, UUID.class));
+            case "downloadable" -> invokeIfOwned(call, argument(call, UUID.class));
             case "startDownload" ->
-                    about(call, argument(call, BrowseApi.DownloadRequest.class).piece());
-            case "job" -> job(argument(call, UUID.class));
+                    invokeIfOwned(call, argument(call, BrowseApi.DownloadRequest.class).piece());
+            case "job" -> ownedJob(argument(call, UUID.class));
             case "jobCourse", "restoreTest" -> {
-                var _ = job(argument(call, UUID.class));
+                var _ = ownedJob(argument(call, UUID.class));
                 yield call.on(node);
             }
             case "judge" -> {
-                var _ = job(argument(call, OwnerApi.Judgement.class).test().job());
+                var _ = ownedJob(argument(call, OwnerApi.Judgement.class).test().job());
                 yield call.on(node);
             }
             case "cancelJob" -> cancel(argument(call, UUID.class));
@@ -126,88 +129,88 @@ final class OwnerAccessRules {
         return client != null && ClientOwnership.owns(state, caller, client);
     }
 
-    private Resource client(@Nullable String nameOrId) {
-        String asked = Objects.toString(nameOrId, "");
+    private Resource ownedClient(@Nullable String nameOrId) {
+        String key = Objects.toString(nameOrId, "");
         return Stream.of(
-                        StateQueries.uuid(asked).flatMap(state::resource),
-                        state.resource(Resource.Type.CLIENT, asked))
+                        StateQueries.parseUuid(key).flatMap(state::resource),
+                        state.resource(Resource.Type.CLIENT, key))
                 .flatMap(Optional::stream)
                 .map(VersionedResource::resource)
                 .filter(client -> owns(client.id()))
                 .findFirst()
-                .orElseThrow(() -> none("system"));
+                .orElseThrow(() -> notFound("system"));
     }
 
     /** Makes a call if these backups are the caller's. */
-    private Object about(Apis.Call call, UUID... backups) {
+    private Object invokeIfOwned(Apis.Call call, UUID... backups) {
         for (UUID id : backups) {
-            var _ = piece(id);
+            var _ = ownedBackup(id);
         }
         return call.on(node);
     }
 
-    private PieceView piece(UUID id) {
-        return own("backup", () -> node.piece(id), PieceView::client);
+    private PieceView ownedBackup(UUID id) {
+        return fetchOwned("backup", () -> node.piece(id), PieceView::client);
     }
 
     /**
      * Returns a job of the caller's. For a restore the caller must also own the source client: the log names its files, and
      * ownership may have changed since.
      */
-    private JobView job(UUID id) {
-        JobView job = own("job", () -> node.job(id), JobView::client);
+    private JobView ownedJob(UUID id) {
+        JobView job = fetchOwned("job", () -> node.job(id), JobView::client);
         if (job.jobKind() == JobKind.RESTORE
                 && !owns(
-                        ClientOwnership.sourceOf(
+                        ClientOwnership.sourceClientOf(
                                         Identifier.parse(
                                                 job.identifiers().getFirst().input().logical()))
                                 .orElse(job.client()))) {
-            throw none("job");
+            throw notFound("job");
         }
         return job;
     }
 
-    private FoundView versions(FindApi.Search search) {
-        Resource client = client(search.client());
+    private FoundView findVersions(FindApi.Search search) {
+        Resource client = ownedClient(search.client());
         return node.find(
                 new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
     }
 
-    private <T> T own(String what, Supplier<T> ask, Function<T, @Nullable UUID> client) {
+    private <T> T fetchOwned(String what, Supplier<T> fetch, Function<T, @Nullable UUID> client) {
         T thing;
         try {
-            thing = ask.get();
+            thing = fetch.get();
         } catch (ApiException e) {
-            throw e.kind() == ApiException.Kind.NOT_FOUND ? none(what) : e;
+            throw e.kind() == ApiException.Kind.NOT_FOUND ? notFound(what) : e;
         }
         if (!owns(client.apply(thing))) {
-            throw none(what);
+            throw notFound(what);
         }
         return thing;
     }
 
     private HistoryView history(HistoryApi.Period period) {
         require(
-                period.days() <= MOST_DAYS,
+                period.days() <= MAX_HISTORY_DAYS,
                 "ask a node for more than a month: the portal has the statistics");
         return node.history(
                 period.client() == null
                         ? period
                         : new HistoryApi.Period(
-                                client(period.client()).id().toString(), period.days()));
+                                ownedClient(period.client()).id().toString(), period.days()));
     }
 
-    private Requests.PieceFilter own(Requests.PieceFilter filter) {
+    private Requests.PieceFilter restrictToOwned(Requests.PieceFilter filter) {
         return new Requests.PieceFilter(
-                client(filter.client()).id().toString(),
-                Math.min(filter.limit(), MOST_PIECES),
+                ownedClient(filter.client()).id().toString(),
+                Math.min(filter.limit(), MAX_LISTED_BACKUPS),
                 false,
                 filter.until());
     }
 
     /** Tells an owner that the list may be incomplete without naming the cluster's machines. */
     private CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
-        CatalogApi.PieceList list = node.listPieces(own(filter));
+        CatalogApi.PieceList list = node.listPieces(restrictToOwned(filter));
         return new CatalogApi.PieceList(
                 list.pieces(),
                 list.silent().isEmpty()
@@ -221,7 +224,7 @@ final class OwnerAccessRules {
     }
 
     private List<EntryView> list(Requests.Listing listing) {
-        var _ = piece(listing.piece());
+        var _ = ownedBackup(listing.piece());
         require(
                 !listing.recursive() && listing.via() == null && listing.grant() == null,
                 "list more than a folder at a time, by the system's own agent");
@@ -229,23 +232,25 @@ final class OwnerAccessRules {
     }
 
     private JobView cancel(UUID id) {
-        var _ = job(id);
+        var _ = ownedJob(id);
         require(
-                state.job(id).filter(ClientOwnership::haveAsked).isPresent(),
+                state.job(id).filter(ClientOwnership::isOwnerJob).isPresent(),
                 "cancel what a schedule or the backup team has started");
         return node.cancelJob(id);
     }
 
-    private JobView backUp(Requests.Backup asked) {
-        Resource client = client(asked.client());
-        require(asked.source() == null && !asked.snapshot(), "choose what is backed up, or how");
+    private JobView backUp(Requests.Backup request) {
+        Resource client = ownedClient(request.client());
+        require(
+                request.source() == null && !request.snapshot(),
+                "choose what is backed up, or how");
         var backup =
                 new Requests.Backup(
                         client.id().toString(),
                         null,
-                        asked.level(),
-                        newJob(client, "backup", asked.operation()));
-        RecordGrowthLimit.require(state, backup);
+                        request.level(),
+                        admitJob(client, "backup", request.operation()));
+        RecordGrowthLimit.check(state, backup);
         return node.startBackup(backup);
     }
 
@@ -253,31 +258,31 @@ final class OwnerAccessRules {
      * Agents write as root, so an owner can restore only to the original location or to a new folder in the test folder. A
      * different target client must have the same owner, not just the same user, because other people have access to it.
      */
-    private JobView restore(Requests.Restore asked) {
-        PieceView piece = piece(asked.piece());
-        Resource client = client(asked.targetClient());
-        Resource source = client(piece.client().toString());
+    private JobView restore(Requests.Restore request) {
+        PieceView piece = ownedBackup(request.piece());
+        Resource client = ownedClient(request.targetClient());
+        Resource source = ownedClient(piece.client().toString());
         boolean isOwn = client.equals(source);
         require(
-                asked.grant() == null
-                        && ClientOwnership.of(state, client)
-                                .equals(ClientOwnership.of(state, source)),
+                request.grant() == null
+                        && ClientOwnership.ownerOf(state, client)
+                                .equals(ClientOwnership.ownerOf(state, source)),
                 "restore one owner's backup to another owner's system");
         require(
                 isOwn
-                        || (OwnerRestoreParams.lends(state, source)
-                                && OwnerRestoreParams.lends(state, client)),
+                        || (OwnerRestoreParams.isCoveredByPermit(state, source)
+                                && OwnerRestoreParams.isCoveredByPermit(state, client)),
                 "restore one system's backup to another without a permit for both");
-        String target = asked.targetPath();
+        String target = request.targetPath();
         boolean isCopy =
-                ClientOwnership.of(state, client)
-                                .flatMap(owner -> OwnerRestoreParams.nameIn(owner, target))
+                ClientOwnership.ownerOf(state, client)
+                                .flatMap(owner -> OwnerRestoreParams.copyName(owner, target))
                                 .isPresent()
-                        && Objects.toString(asked.overwrite(), "refuse").equals("refuse");
+                        && Objects.toString(request.overwrite(), "refuse").equals("refuse");
         require(
                 (isCopy || (isOwn && target.equals(piece.root())))
-                        && Objects.toString(asked.from(), "").isEmpty()
-                        && !asked.numericOwners(),
+                        && Objects.toString(request.from(), "").isEmpty()
+                        && !request.numericOwners(),
                 "restore to any place but where the files were, or a new folder in the test folder");
         var restore =
                 new Requests.Restore(
@@ -285,19 +290,19 @@ final class OwnerAccessRules {
                         client.id().toString(),
                         target,
                         null,
-                        asked.include(),
-                        asked.overwrite(),
-                        asked.dryRun(),
+                        request.include(),
+                        request.overwrite(),
+                        request.dryRun(),
                         false,
-                        newJob(client, "restore", asked.operation()),
+                        admitJob(client, "restore", request.operation()),
                         null);
-        RecordGrowthLimit.require(state, restore);
+        RecordGrowthLimit.check(state, restore);
         return node.startRestore(restore);
     }
 
     /** Checks the client's job limits and returns the id for a new job. */
-    private UUID newJob(Resource client, String kind, @Nullable UUID chosen) {
-        require(chosen == null, "choose the id of a job");
+    private UUID admitJob(Resource client, String kind, @Nullable UUID requestedId) {
+        require(requestedId == null, "choose the id of a job");
         UUID id =
                 ClientOwnership.jobId(
                         Caller.operation()
@@ -314,45 +319,47 @@ final class OwnerAccessRules {
         long since = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
         List<JobRecord> today =
                 others.stream()
-                        .filter(job -> job.openedMicros() > since && ClientOwnership.haveAsked(job))
+                        .filter(job ->
+                                job.openedMicros() > since && ClientOwnership.isOwnerJob(job))
                         .toList();
         if (kind.equals("backup")
-                && today.stream().filter(job -> job.row().isPresent()).count() >= BACKUPS_A_DAY) {
+                && today.stream().filter(job -> job.row().isPresent()).count()
+                        >= MAX_BACKUPS_PER_DAY) {
             throw busy(
                     client.name()
                             + " was backed up "
-                            + BACKUPS_A_DAY
+                            + MAX_BACKUPS_PER_DAY
                             + " times by its owners within a day",
                     "For more, ask the backup team");
         }
-        if (today.size() >= JOBS_A_DAY) {
+        if (today.size() >= MAX_JOBS_PER_DAY) {
             throw busy(
                     "The owners of "
                             + client.name()
                             + " have started "
-                            + JOBS_A_DAY
+                            + MAX_JOBS_PER_DAY
                             + " jobs within a day",
                     "For more, ask the backup team");
         }
         return id;
     }
 
-    private void require(boolean allowed, String deed) {
+    private void require(boolean allowed, String action) {
         if (!allowed) {
-            throw refusal(deed);
+            throw refusal(action);
         }
     }
 
-    private static ApiException refusal(String deed) {
+    private static ApiException refusal(String action) {
         return ApiException.forbidden(
-                "Refused: a data owner may not " + deed, "Ask the backup team for it");
+                "Refused: a data owner may not " + action, "Ask the backup team for it");
     }
 
-    private static ApiException busy(String why, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, why, next);
+    private static ApiException busy(String reason, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, reason, hint);
     }
 
-    private static ApiException none(String what) {
+    private static ApiException notFound(String what) {
         return new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "You have no such " + what,

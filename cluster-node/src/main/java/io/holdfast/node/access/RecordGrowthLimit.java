@@ -23,15 +23,15 @@ final class RecordGrowthLimit {
      * Limit on the total {@link #estimateBytes} of resources; about 12,000 clients. Resources of data owners and users have
      * their own limits.
      */
-    static final long RESOURCES = 32 << 20;
+    static final long MAX_RESOURCE_BYTES = 32 << 20;
 
     /** Limit on the total length of all jobs' identifiers: three times what typical jobs need. */
-    static final long JOBS = 16 << 20;
+    static final long MAX_TOTAL_JOB_CHARS = 16 << 20;
 
     /** Jobs whose paths are no longer than this cannot fill the cluster state, which evicts the oldest jobs. */
-    private static final int USUAL_CHARS = 500;
+    private static final int SMALL_JOB_CHARS = 500;
 
-    private static final Set<Resource.Type> APART =
+    private static final Set<Resource.Type> SEPARATELY_LIMITED_TYPES =
             Set.of(
                     Resource.Type.VERDICT,
                     Resource.Type.OWNER,
@@ -40,41 +40,40 @@ final class RecordGrowthLimit {
 
     private RecordGrowthLimit() {}
 
-    static void require(ClusterState state, Requests.Changes changes) {
+    static void check(ClusterState state, Requests.Changes changes) {
         long more =
                 changes.put().stream()
                         .mapToLong(view ->
                                 Math.max(
                                         0,
-                                        weight(view.toResource())
-                                                - ResourceEditDeriver.stored(state, view.id())
-                                                        .map(RecordGrowthLimit::weight)
+                                        estimateBytes(view.toResource())
+                                                - ResourceEditDeriver.findResource(state, view.id())
+                                                        .map(RecordGrowthLimit::estimateBytes)
                                                         .orElse(0L)))
                         .sum();
         if (more > 0
                 && more
                                 + state.resources().stream()
                                         .map(VersionedResource::resource)
-                                        .filter(r -> !APART.contains(r.type()))
-                                        .mapToLong(RecordGrowthLimit::weight)
+                                        .filter(r -> !SEPARATELY_LIMITED_TYPES.contains(r.type()))
+                                        .mapToLong(RecordGrowthLimit::estimateBytes)
                                         .sum()
-                        > RESOURCES) {
-            throw full(
+                        > MAX_RESOURCE_BYTES) {
+            throw limitExceeded(
                     "the clients, groups and policies would take more than "
-                            + (RESOURCES >> 20)
+                            + (MAX_RESOURCE_BYTES >> 20)
                             + " MiB of the cluster state",
                     "Remove what is not needed, or ask an administrator to add it");
         }
     }
 
     /** Backups may use only half of the job slots, leaving the rest for restores. */
-    static void require(ClusterState state, Requests.Backup backup) {
-        requireJob(
-                state, backup.operation(), ClusterState.MAX_JOBS / 2, Stream.of(backup.source()));
+    static void check(ClusterState state, Requests.Backup backup) {
+        checkJob(state, backup.operation(), ClusterState.MAX_JOBS / 2, Stream.of(backup.source()));
     }
 
-    static void require(ClusterState state, Requests.Restore restore) {
-        requireJob(
+    static void check(ClusterState state, Requests.Restore restore) {
+        checkJob(
                 state,
                 restore.operation(),
                 ClusterState.MAX_JOBS,
@@ -83,50 +82,51 @@ final class RecordGrowthLimit {
                         Stream.of(restore.targetPath(), restore.from(), restore.grant())));
     }
 
-    private static void requireJob(
+    private static void checkJob(
             ClusterState state,
             @Nullable UUID operation,
-            int mostOpen,
-            Stream<@Nullable String> named) {
+            int maxOpen,
+            Stream<@Nullable String> paths) {
         if (Optional.ofNullable(operation).or(Caller::operation).flatMap(state::job).isPresent()) {
             return; // a retry gets the result of the first request
         }
-        if (state.openJobs().size() >= mostOpen) {
-            throw full(
-                    mostOpen + " jobs are open",
+        if (state.openJobs().size() >= maxOpen) {
+            throw limitExceeded(
+                    maxOpen + " jobs are open",
                     "Wait for them, or cancel some; see: holdfast jobs");
         }
-        if (named.mapToLong(text -> Objects.toString(text, "").length() + 10).sum() > USUAL_CHARS
+        if (paths.mapToLong(text -> Objects.toString(text, "").length() + 10).sum()
+                        > SMALL_JOB_CHARS
                 && state.jobs().stream()
                                 .flatMap(job -> job.job().pairs().stream())
                                 .mapToLong(pair ->
                                         pair.input().toString().length()
                                                 + pair.output().toString().length())
                                 .sum()
-                        > JOBS) {
-            throw full(
+                        > MAX_TOTAL_JOB_CHARS) {
+            throw limitExceeded(
                     "jobs with long lists of paths have used up their share of the cluster state",
                     "Name fewer paths, or ask an administrator to start it");
         }
     }
 
     /** Estimates the resource's size in memory. */
-    private static long weight(Resource resource) {
+    private static long estimateBytes(Resource resource) {
         return 500L
                 + resource.domain().length()
                 + resource.category().length()
                 + resource.catalog().orElse("").length()
-                + weight(resource.info())
-                + weight(resource.optional());
+                + estimateBytes(resource.info())
+                + estimateBytes(resource.optional());
     }
 
-    private static long weight(Map<String, String> fields) {
+    private static long estimateBytes(Map<String, String> fields) {
         return fields.entrySet().stream()
                 .mapToLong(field -> 64L + field.getKey().length() + field.getValue().length())
                 .sum();
     }
 
-    private static ApiException full(String what, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + what, next);
+    private static ApiException limitExceeded(String what, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + what, hint);
     }
 }

@@ -47,7 +47,7 @@ final class ResourceEditDeriver {
         return new Requests.Changes(List.of(), List.of(id));
     }
 
-    static Optional<Resource> stored(ClusterState state, UUID id) {
+    static Optional<Resource> findResource(ClusterState state, UUID id) {
         return state.resource(id).map(VersionedResource::resource);
     }
 
@@ -56,7 +56,7 @@ final class ResourceEditDeriver {
         return Stream.concat(
                         changes.put().stream().map(view -> ResourceView.typeOf(view.type())),
                         changes.delete().stream()
-                                .flatMap(id -> stored(state, id).stream())
+                                .flatMap(id -> findResource(state, id).stream())
                                 .map(Resource::type))
                 .collect(Collectors.toSet());
     }
@@ -65,32 +65,33 @@ final class ResourceEditDeriver {
      * Returns one line per changed field, so that nothing is hidden from the approver. Optional fields may hold keys, so their
      * values are omitted.
      */
-    static List<String> lines(Requests.Changes changes, ClusterState state) {
+    static List<String> describe(Requests.Changes changes, ClusterState state) {
         List<String> lines = new ArrayList<>();
         for (ResourceView view : changes.put()) {
             Resource next = view.toResource();
-            Optional<Resource> old = stored(state, next.id());
+            Optional<Resource> old = findResource(state, next.id());
             String what = old.map(ResourceEditDeriver::name).orElse("new " + name(next)) + ": ";
             Map<String, String> was = old.map(ResourceEditDeriver::fields).orElse(Map.of());
             Map<String, String> now = fields(next);
-            differing(was, now)
+            changedKeys(was, now)
                     .forEach(key ->
                             lines.add(
                                     what
                                             + key
-                                            + (key.startsWith(ScopedViews.SLOT)
+                                            + (key.startsWith(ScopedViews.SLOT_PREFIX)
                                                     ? " changes"
                                                     : " from '"
                                                             + was.getOrDefault(key, "")
                                                             + "' to '"
                                                             + now.getOrDefault(key, "")
                                                             + "'")));
-            differing(old.map(Resource::optional).orElse(Map.of()), next.optional())
+            changedKeys(old.map(Resource::optional).orElse(Map.of()), next.optional())
                     .forEach(key -> lines.add(what + key + " changes"));
         }
         changes.delete()
                 .forEach(id ->
-                        stored(state, id).ifPresent(old -> lines.add(name(old) + " is removed")));
+                        findResource(state, id)
+                                .ifPresent(old -> lines.add(name(old) + " is removed")));
         return lines;
     }
 
@@ -113,7 +114,7 @@ final class ResourceEditDeriver {
         return fields;
     }
 
-    private static Stream<String> differing(Map<String, String> one, Map<String, String> other) {
+    private static Stream<String> changedKeys(Map<String, String> one, Map<String, String> other) {
         return Stream.concat(one.keySet().stream(), other.keySet().stream())
                 .distinct()
                 .sorted()

@@ -36,42 +36,42 @@ import java.util.stream.Stream;
  * privileges of the user or the user's machines. Pure.
  */
 final class ResourceWriteRules {
-    private static final String AGENT = PeerIdentity.AGENT + "/";
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
 
-    private final ClientScope clients;
-    private final ClientScope administrator;
+    private final ClientScope clientScope;
+    private final ClientScope adminScope;
     private final ClusterState state;
-    private final Map<String, Resource> added = new HashMap<>();
+    private final Map<String, Resource> addedClients = new HashMap<>();
 
     /** Addresses used outside the caller's scope. A client given one of them would control its mapping at DR. */
-    private final Set<Endpoint> foreign = new HashSet<>();
+    private final Set<Endpoint> foreignAddresses = new HashSet<>();
 
     private ResourceWriteRules(ClientScope scope) {
-        this.clients = scope.to(Permission.CLIENTS);
-        this.administrator = scope.to(Permission.ADMINISTER);
+        this.clientScope = scope.withPermission(Permission.CLIENTS);
+        this.adminScope = scope.withPermission(Permission.ADMINISTER);
         this.state = scope.state();
-        StateQueries record = StateQueries.in(state);
-        record.devices().forEach(d -> foreign.add(d.storage()));
-        foreign.addAll(record.catalogAddresses());
-        record.clients().stream()
-                .filter(c -> !clients.has(c.id()))
-                .forEach(c -> foreign.add(c.view().address()));
+        StateQueries queries = StateQueries.of(state);
+        queries.devices().forEach(d -> foreignAddresses.add(d.storage()));
+        foreignAddresses.addAll(queries.catalogAddresses());
+        queries.clients().stream()
+                .filter(c -> !clientScope.contains(c.id()))
+                .forEach(c -> foreignAddresses.add(c.view().address()));
     }
 
     /** Returns the underlying API if the caller may make all of the changes. */
-    static NodeApi allowed(ClientScope scope, Requests.Changes changes) {
+    static NodeApi authorize(ClientScope scope, Requests.Changes changes) {
         if (Stream.of(Permission.CLIENTS, Permission.PLAN, Permission.MOVE)
                 .noneMatch(scope.rights()::maySomewhere)) {
-            throw scope.to(Permission.CLIENTS).refusal("change the configuration");
+            throw scope.withPermission(Permission.CLIENTS).refusal("change the configuration");
         }
         ResourceWriteRules writes = new ResourceWriteRules(scope);
-        changes.put().forEach(view -> writes.put(view.toResource()));
-        changes.delete().forEach(writes::delete);
-        RecordGrowthLimit.require(scope.state(), changes);
-        ClientScope expires = scope.to(Permission.EXPIRE);
+        changes.put().forEach(view -> writes.checkPut(view.toResource()));
+        changes.delete().forEach(writes::checkDelete);
+        RecordGrowthLimit.check(scope.state(), changes);
+        ClientScope expires = scope.withPermission(Permission.EXPIRE);
         for (StateQueries.Client client :
-                DestructiveChanges.of(scope.state(), changes).keptShorter()) {
-            if (!expires.has(client.id())) {
+                DestructiveChanges.of(scope.state(), changes).clientsWithShorterRetention()) {
+            if (!expires.contains(client.id())) {
                 throw expires.refusal(
                         "let backups of client " + client.view().name() + " expire sooner");
             }
@@ -79,22 +79,22 @@ final class ResourceWriteRules {
         return scope.api();
     }
 
-    private void put(Resource next) {
-        Optional<Resource> old = ResourceEditDeriver.stored(state, next.id());
-        old.ifPresent(this::requireOwn);
+    private void checkPut(Resource next) {
+        Optional<Resource> old = ResourceEditDeriver.findResource(state, next.id());
+        old.ifPresent(this::requireInScope);
         if (next.type() == Resource.Type.INVITATION) {
             requireForNewClient(Invitation.of(next));
             return;
         }
-        requireOwn(next);
+        requireInScope(next);
         if (next.type() == Resource.Type.CLIENT) {
-            client(old, next);
+            checkClient(old, next);
         }
     }
 
-    private void delete(UUID id) {
-        requireOwn(
-                ResourceEditDeriver.stored(state, id)
+    private void checkDelete(UUID id) {
+        requireInScope(
+                ResourceEditDeriver.findResource(state, id)
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
@@ -102,9 +102,9 @@ final class ResourceWriteRules {
                                         "Check the id")));
     }
 
-    private void requireOwn(Resource resource) {
+    private void requireInScope(Resource resource) {
         ClientScope scope =
-                clients.to(
+                clientScope.withPermission(
                         switch (resource.type()) {
                             case CLIENT, INVITATION -> Permission.CLIENTS;
                             case GROUP, SCHEDULE, POLICY -> Permission.PLAN;
@@ -112,28 +112,30 @@ final class ResourceWriteRules {
                             default -> Permission.ADMINISTER;
                         });
         if (resource.type() == Resource.Type.INVITATION) {
-            requireNot(
+            refuseIf(
                     !isOwnInvitation(scope, resource),
                     "withdraw " + ResourceEditDeriver.name(resource));
-        } else if (!scope.isAll() && !scope.has(resource)) {
+        } else if (!scope.isClusterWide() && !scope.contains(resource)) {
             throw scope.refusal("change " + ResourceEditDeriver.name(resource) + " in this way");
         }
     }
 
     /** Whether the invitation is for the agent of a client that is in scope or was deleted. */
-    static boolean isOwnInvitation(ClientScope clients, Resource invitation) {
+    static boolean isOwnInvitation(ClientScope clientScope, Resource invitation) {
         String subject = Invitation.of(invitation).subject();
-        return clients.rights().maySomewhere(Permission.CLIENTS)
-                && subject.startsWith(AGENT)
-                && StateQueries.uuid(subject.substring(AGENT.length()))
-                        .filter(id -> clients.has(id) || clients.state().resource(id).isEmpty())
+        return clientScope.rights().maySomewhere(Permission.CLIENTS)
+                && subject.startsWith(AGENT_PREFIX)
+                && StateQueries.parseUuid(subject.substring(AGENT_PREFIX.length()))
+                        .filter(id ->
+                                clientScope.contains(id)
+                                        || clientScope.state().resource(id).isEmpty())
                         .isPresent();
     }
 
     /** An invitation grants the client's identity. It must end when the inviter is revoked, so it names the inviter and no future date. */
     private void requireForNewClient(Invitation invitation) {
-        Resource client = added.get(invitation.subject());
-        requireNot(
+        Resource client = addedClients.get(invitation.subject());
+        refuseIf(
                 client == null
                         || !invitation
                                 .name()
@@ -142,30 +144,30 @@ final class ResourceWriteRules {
                                                 + client.name()
                                                 + "/"
                                                 + invitation.field(Invitation.SITE))
-                        || !invitation.by().equals(clients.who()),
+                        || !invitation.by().equals(clientScope.callerId()),
                 "invite anybody but the agents of a client that is added with it");
-        requireBegun(invitation.since());
+        requireNotInFuture(invitation.since());
     }
 
     /** A credential with a future start date would survive a revocation. */
-    private void requireBegun(Instant since) {
-        requireNot(
-                since.isAfter(clients.now().plus(CertificateAuthority.EARLY)),
+    private void requireNotInFuture(Instant since) {
+        refuseIf(
+                since.isAfter(clientScope.now().plus(CertificateAuthority.EARLY)),
                 "enrol an agent for a later day");
     }
 
-    private void client(Optional<Resource> old, Resource next) {
+    private void checkClient(Optional<Resource> old, Resource next) {
         String name = ResourceEditDeriver.name(next);
         ClientResource now = ClientResource.of(next);
         Optional<ClientResource> was = old.map(ClientResource::of);
         BackupRules rules = was.map(ClientResource::rules).orElse(BackupRules.NONE);
-        requireNot(
+        refuseIf(
                 !rules.runBefore().equals(now.rules().runBefore())
                         || !rules.runAfter().equals(now.rules().runAfter()),
                 "choose the programs that run on " + name);
-        requireNot(StateQueries.uuid(next.name()).isPresent(), "name a client like an id");
-        requireNot(
-                foreign.contains(now.address())
+        refuseIf(StateQueries.parseUuid(next.name()).isPresent(), "name a client like an id");
+        refuseIf(
+                foreignAddresses.contains(now.address())
                         && was.filter(w ->
                                         w.address().equals(now.address())
                                                 && w.drAddress().equals(now.drAddress())
@@ -174,23 +176,24 @@ final class ResourceWriteRules {
                 "give " + name + " an address that is somebody else's");
         if (old.isEmpty()) {
             agentKeys(next)
-                    .forEach(key -> key.map(AgentPublicKey::since).ifPresent(this::requireBegun));
-            added.put(AGENT + next.id(), next);
+                    .forEach(key ->
+                            key.map(AgentPublicKey::since).ifPresent(this::requireNotInFuture));
+            addedClients.put(AGENT_PREFIX + next.id(), next);
             return;
         }
-        requireNot(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
-        requireNot(
+        refuseIf(!keys(old.get()).equals(keys(next)), "change the keys of " + name);
+        refuseIf(
                 !DownloadPermit.consentOf(old.get()).equals(DownloadPermit.consentOf(next)),
                 "turn downloads from " + name + " on or off");
-        requireNot(
+        refuseIf(
                 !was.orElseThrow().owner().equals(now.owner())
-                        && (ClientOwnership.of(state, next).isPresent()
-                                || ClientOwnership.of(state, old.get()).isPresent()),
+                        && (ClientOwnership.ownerOf(state, next).isPresent()
+                                || ClientOwnership.ownerOf(state, old.get()).isPresent()),
                 "choose who restores and certifies " + name + " in the portal");
         for (Permission permission : Permission.values()) {
-            ClientScope scope = clients.to(permission);
-            requireNot(
-                    scope.has(next) && !scope.has(old.get()),
+            ClientScope scope = clientScope.withPermission(permission);
+            refuseIf(
+                    scope.contains(next) && !scope.contains(old.get()),
                     "move " + name + " into a scope where this user may " + permission.deed());
         }
     }
@@ -209,9 +212,9 @@ final class ResourceWriteRules {
                 ClientResource.of(client).domainKey());
     }
 
-    private void requireNot(boolean tried, String deed) {
-        if (tried) {
-            throw administrator.refusal(deed);
+    private void refuseIf(boolean condition, String action) {
+        if (condition) {
+            throw adminScope.refusal(action);
         }
     }
 }

@@ -37,41 +37,42 @@ import org.jspecify.annotations.Nullable;
 /** Filters results for non-administrators: their own clients, no unneeded sealed keys, file names only where they may restore. */
 final class ScopedViews {
     /** Prefix of the domain key fields that the passphrase decrypts. */
-    static final String SLOT = "slot.";
+    static final String SLOT_PREFIX = "slot.";
 
-    private static final String CLIENT = "client ";
-    private static final String AGENT = PeerIdentity.AGENT + "/";
+    private static final String CLIENT_PREFIX = "client ";
+    private static final String AGENT_PREFIX = PeerIdentity.AGENT + "/";
 
     /** Makes a field null in {@link #with}. */
-    private static final Object ABSENT = new Object();
+    private static final Object NULL_VALUE = new Object();
 
     private ScopedViews() {}
 
     static List<ResourceView> resources(ClientScope scope, List<ResourceView> all) {
-        return all.stream().flatMap(view -> resource(scope, view).stream()).toList();
+        return all.stream().flatMap(view -> filterResource(scope, view).stream()).toList();
     }
 
-    private static Optional<ResourceView> resource(ClientScope scope, ResourceView view) {
+    private static Optional<ResourceView> filterResource(ClientScope scope, ResourceView view) {
         Resource resource = view.toResource();
         Rights rights = scope.rights();
-        ClientScope changes = scope.to(Permission.CLIENTS);
+        ClientScope changes = scope.withPermission(Permission.CLIENTS);
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
             case REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
-                    whole.filter(_ -> scope.isAll());
+                    whole.filter(_ -> scope.isClusterWide());
             // A user who may edit a client must be able to write its secrets back unchanged.
             case CLIENT ->
-                    whole.filter(_ -> scope.has(resource))
+                    whole.filter(_ -> scope.contains(resource))
                             .map(v ->
-                                    changes.has(resource)
+                                    changes.contains(resource)
                                             ? v
                                             : blank(
                                                     v,
                                                     EscrowedClientSecrets.fields(resource)
                                                             .keySet()));
             case ALERT ->
-                    whole.filter(_ -> scope.isAll()).map(v -> blank(v, v.optional().keySet()));
+                    whole.filter(_ -> scope.isClusterWide())
+                            .map(v -> blank(v, v.optional().keySet()));
             // The slots allow offline guessing of the passphrase.
             case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));
             case INVITATION ->
@@ -92,7 +93,7 @@ final class ScopedViews {
 
     private static ResourceView withoutSlots(ResourceView key) {
         Map<String, String> info = new HashMap<>(key.info());
-        info.keySet().removeIf(field -> field.startsWith(SLOT));
+        info.keySet().removeIf(field -> field.startsWith(SLOT_PREFIX));
         return with(key, Map.of("info", info));
     }
 
@@ -111,15 +112,16 @@ final class ScopedViews {
                 s.type(),
                 s.classification(),
                 s.detail(),
-                version(scope, s.base()),
-                version(scope, s.theirs()),
-                version(scope, s.ours()));
+                redactVersion(scope, s.base()),
+                redactVersion(scope, s.theirs()),
+                redactVersion(scope, s.ours()));
     }
 
-    private static @Nullable ResourceView version(ClientScope scope, @Nullable ResourceView view) {
+    private static @Nullable ResourceView redactVersion(
+            ClientScope scope, @Nullable ResourceView view) {
         return view == null
                 ? null
-                : resource(scope.to(Permission.VIEW), view)
+                : filterResource(scope.withPermission(Permission.VIEW), view)
                         .orElseGet(
                                 () -> with(view, Map.of("info", Map.of(), "optional", Map.of())));
     }
@@ -130,28 +132,33 @@ final class ScopedViews {
                 all,
                 Map.of(
                         "clients",
-                        scope.only(all.clients(), StatusView.ClientState::id),
+                        scope.filter(all.clients(), StatusView.ClientState::id),
                         "needs",
-                        all.needs().stream().flatMap(need -> need(scope, need).stream()).toList(),
+                        all.needs().stream()
+                                .flatMap(need -> filterNeed(scope, need).stream())
+                                .toList(),
                         "alarms",
                         all.alarms().stream()
-                                .filter(a -> client(a.subject()).filter(scope::has).isPresent())
+                                .filter(a ->
+                                        clientOfSubject(a.subject())
+                                                .filter(scope::contains)
+                                                .isPresent())
                                 .toList(),
                         "openJobs",
-                        scope.only(scope.state().openJobs(), JobRecord::client).size(),
+                        scope.filter(scope.state().openJobs(), JobRecord::client).size(),
                         "unprotectedPieces",
-                        scope.only(scope.state().unprotectedPieces(), JobRecord::client).size(),
+                        scope.filter(scope.state().unprotectedPieces(), JobRecord::client).size(),
                         "waiting",
-                        ABSENT,
+                        NULL_VALUE,
                         "notes",
                         List.of("You are shown the clients of a " + scope.rights().title() + ".")));
     }
 
     /** Filters one health finding. Everyone sees cluster problems, but text that may name other clients is removed. */
-    private static Optional<Need> need(ClientScope scope, Need need) {
-        Optional<String> client = client(need.subject());
+    private static Optional<Need> filterNeed(ClientScope scope, Need need) {
+        Optional<String> client = clientOfSubject(need.subject());
         if (client.isPresent()) {
-            return client.filter(scope::has).map(_ -> need);
+            return client.filter(scope::contains).map(_ -> need);
         }
         if (Set.of("alarm", "approval").contains(need.kind())) {
             return Optional.empty();
@@ -170,8 +177,8 @@ final class ScopedViews {
                                 "holdfast status"));
     }
 
-    private static Optional<String> client(String subject) {
-        return Stream.of(CLIENT, AGENT)
+    private static Optional<String> clientOfSubject(String subject) {
+        return Stream.of(CLIENT_PREFIX, AGENT_PREFIX)
                 .filter(subject::startsWith)
                 .map(start -> subject.substring(start.length()))
                 .findFirst();
@@ -183,7 +190,7 @@ final class ScopedViews {
             return scope.forClient(filter.client()).pieces(filter);
         }
         return newest(
-                ofEachClient(scope, filter).flatMap(own -> scope.api().pieces(own).stream()),
+                filterPerClient(scope, filter).flatMap(own -> scope.api().pieces(own).stream()),
                 filter);
     }
 
@@ -192,7 +199,7 @@ final class ScopedViews {
             return scope.forClient(filter.client()).listPieces(filter);
         }
         List<CatalogApi.PieceList> lists =
-                ofEachClient(scope, filter).map(scope.api()::listPieces).toList();
+                filterPerClient(scope, filter).map(scope.api()::listPieces).toList();
         Map<String, CatalogApi.Silent> silent = new TreeMap<>();
         lists.forEach(list -> list.silent().forEach(one -> silent.put(one.catalog(), one)));
         return new CatalogApi.PieceList(
@@ -200,7 +207,7 @@ final class ScopedViews {
                 List.copyOf(silent.values()));
     }
 
-    private static Stream<Requests.PieceFilter> ofEachClient(
+    private static Stream<Requests.PieceFilter> filterPerClient(
             ClientScope scope, Requests.PieceFilter filter) {
         return scope.clients().stream().map(c -> with(filter, Map.of("client", c.id().toString())));
     }
@@ -218,11 +225,11 @@ final class ScopedViews {
         RetentionView all = scope.api().retention();
         return new RetentionView(
                 all.policies(),
-                all.pieces().stream().filter(p -> scope.has(p.clientName())).toList());
+                all.pieces().stream().filter(p -> scope.contains(p.clientName())).toList());
     }
 
     /** Whether the hold or pending expiry belongs to a client in scope. */
-    static boolean isOwn(ClientScope scope, UUID id) {
+    static boolean isInScope(ClientScope scope, UUID id) {
         return scope.state()
                 .ending(id)
                 .flatMap(PendingExpiry::piece)
@@ -239,7 +246,7 @@ final class ScopedViews {
                                                                         scope.api()
                                                                                 .piece(p)
                                                                                 .client()))))
-                .filter(scope::has)
+                .filter(scope::contains)
                 .isPresent();
     }
 
@@ -249,7 +256,7 @@ final class ScopedViews {
         int wanted = Math.max(1, filter.limit());
         for (int asked = wanted; ; asked = Math.clamp(8L * asked, 1, Integer.MAX_VALUE)) {
             List<JobView> all = api.jobs(with(filter, Map.of("limit", asked)));
-            List<JobView> own = scope.only(all, JobView::client);
+            List<JobView> own = scope.filter(all, JobView::client);
             if (own.size() >= wanted || all.size() < asked) {
                 return own.stream().limit(wanted).map(job -> job(scope, job)).toList();
             }
@@ -261,11 +268,11 @@ final class ScopedViews {
      * owns it.
      */
     static JobView job(ClientScope scope, JobView job) {
-        ClientScope sees = scope.to(Permission.VIEW);
-        if (!sees.has(job.client())) {
-            throw sees.refusal("see job " + job.id());
+        ClientScope viewScope = scope.withPermission(Permission.VIEW);
+        if (!viewScope.contains(job.client())) {
+            throw viewScope.refusal("see job " + job.id());
         }
-        if (scope.to(Permission.RESTORE).has(job.client())) {
+        if (scope.withPermission(Permission.RESTORE).contains(job.client())) {
             return job;
         }
         boolean backup = job.jobKind().writesBackup();
@@ -289,31 +296,33 @@ final class ScopedViews {
                                 "identifiers",
                                 List.of(),
                                 "message",
-                                withheld(job.message())));
+                                redactMessage(job.message())));
     }
 
-    static JobSearchApi.Found found(ClientScope scope, JobSearchApi.Search search) {
+    static JobSearchApi.Found searchJobs(ClientScope scope, JobSearchApi.Search search) {
         JobSearchApi.Found found = scope.api().searchJobs(search);
         return with(
-                found, Map.of("rows", found.rows().stream().map(row -> row(scope, row)).toList()));
+                found,
+                Map.of("rows", found.rows().stream().map(row -> redactRow(scope, row)).toList()));
     }
 
-    static JobSearchApi.Course course(ClientScope scope, UUID id) {
+    static JobSearchApi.Course jobCourse(ClientScope scope, UUID id) {
         JobSearchApi.Course course = scope.api().jobCourse(id);
-        if (!scope.has(course.job().clientName())) {
+        if (!scope.contains(course.job().clientName())) {
             throw scope.refusal("see job " + id);
         }
-        return with(course, Map.of("job", row(scope, course.job())));
+        return with(course, Map.of("job", redactRow(scope, course.job())));
     }
 
-    private static JobSearchApi.Row row(ClientScope scope, JobSearchApi.Row row) {
-        return row.jobKind().writesBackup() || scope.to(Permission.RESTORE).has(row.clientName())
+    private static JobSearchApi.Row redactRow(ClientScope scope, JobSearchApi.Row row) {
+        return row.jobKind().writesBackup()
+                        || scope.withPermission(Permission.RESTORE).contains(row.clientName())
                 ? row
-                : with(row, Map.of("message", withheld(row.message())));
+                : with(row, Map.of("message", redactMessage(row.message())));
     }
 
     /** Hides a restore's message, which may contain file names. */
-    private static String withheld(String message) {
+    private static String redactMessage(String message) {
         return message.isEmpty() ? "" : "Viewing its message requires restore permission";
     }
 
@@ -326,7 +335,7 @@ final class ScopedViews {
             Object[] values = new Object[fields.length];
             for (int i = 0; i < fields.length; i++) {
                 Object other = left.remove(fields[i].getName());
-                if (!ABSENT.equals(other)) {
+                if (!NULL_VALUE.equals(other)) {
                     values[i] = other == null ? fields[i].getAccessor().invoke(record) : other;
                 }
             }

@@ -27,10 +27,10 @@ import java.util.stream.Stream;
  * hashes in the cluster state. A mismatching file is copied to {@code aside} before it is replaced. Single writer.
  */
 final class AuditArchive {
-    private static final int MOST_BYTES = AuditEntry.PART * NotedDeed.MOST_CHARS;
+    private static final int MAX_PART_BYTES = AuditEntry.PART * NotedDeed.MOST_CHARS;
 
     /** Suffix of a set-aside file whose entries have not yet been added to the chain. */
-    private static final String TO_CARRY = ".to-carry";
+    private static final String CARRY_OVER_SUFFIX = ".to-carry";
 
     private final Path folder;
 
@@ -44,11 +44,11 @@ final class AuditArchive {
     }
 
     /** Returns the complete lines in the first {@code maxBytes} of a file, or none if the file is missing. */
-    static List<String> lines(Path file, int mostBytes) throws IOException {
+    static List<String> readLines(Path file, int maxBytes) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             List<String> lines =
                     List.of(
-                            new String(in.readNBytes(mostBytes), StandardCharsets.UTF_8)
+                            new String(in.readNBytes(maxBytes), StandardCharsets.UTF_8)
                                     .split("\n", -1));
             return lines.subList(0, lines.size() - 1);
         } catch (NoSuchFileException e) {
@@ -57,7 +57,7 @@ final class AuditArchive {
     }
 
     List<String> read(long part) throws IOException {
-        return lines(file(part), MOST_BYTES);
+        return readLines(file(part), MAX_PART_BYTES);
     }
 
     /** Whether the part's file ends with this hash. A cheap check that does not verify the contents. */
@@ -77,42 +77,42 @@ final class AuditArchive {
      *
      * @return whether the file was damaged, meaning it had lines that no failover explains
      */
-    boolean write(long part, List<String> proved, ClusterState state) throws IOException {
+    boolean write(long part, List<String> verified, ClusterState state) throws IOException {
         List<String> found = read(part);
         int same = 0;
-        while (same < Math.min(found.size(), proved.size())
-                && found.get(same).equals(proved.get(same))) {
+        while (same < Math.min(found.size(), verified.size())
+                && found.get(same).equals(verified.get(same))) {
             same++;
         }
-        if (same == proved.size() && found.size() <= AuditEntry.PART) {
+        if (same == verified.size() && found.size() <= AuditEntry.PART) {
             return false;
         }
         if (same > 0 && same == found.size() && Files.size(file(part)) == bytes(found).length) {
             Files.write(
                     file(part),
-                    bytes(proved.subList(same, proved.size())),
+                    bytes(verified.subList(same, verified.size())),
                     StandardOpenOption.APPEND,
                     StandardOpenOption.DSYNC);
             return false;
         }
         boolean damaged = false;
         if (same < found.size()) {
-            damaged = !isLeftBehind(found.subList(same, found.size()), state);
+            damaged = !isFromForkedEpoch(found.subList(same, found.size()), state);
             if (!damaged && part == state.auditChain().newestPart()) {
                 setAsideAfter(part);
             }
             setAside(
                     part,
-                    damaged ? ".damaged" : TO_CARRY,
+                    damaged ? ".damaged" : CARRY_OVER_SUFFIX,
                     damaged ? found : found.subList(same, found.size()));
         }
         Files.createDirectories(folder);
-        DurableFile.writePrivate(file(part), bytes(proved));
+        DurableFile.writePrivate(file(part), bytes(verified));
         return damaged;
     }
 
     /** Whether the lines are valid entries of an epoch that a failover has branched off from. */
-    private static boolean isLeftBehind(List<String> lines, ClusterState state) {
+    private static boolean isFromForkedEpoch(List<String> lines, ClusterState state) {
         List<AuditEntry> entries =
                 lines.stream().flatMap(l -> AuditEntry.read(l).stream()).toList();
         Set<String> known = new HashSet<>();
@@ -135,36 +135,36 @@ final class AuditArchive {
             last++;
         }
         for (; last > part; last--) {
-            setAside(last, TO_CARRY, read(last));
+            setAside(last, CARRY_OVER_SUFFIX, read(last));
             Files.delete(file(last));
         }
     }
 
-    private void setAside(long part, String ending, List<String> lines) throws IOException {
+    private void setAside(long part, String suffix, List<String> lines) throws IOException {
         Path aside = Files.createDirectories(folder.resolve("aside"));
         DurableFile.syncParent(aside);
         byte[] bytes = bytes(lines);
         DurableFile.writePrivate(
                 aside.resolve(
-                        file(part).getFileName() + "." + UUID.nameUUIDFromBytes(bytes) + ending),
+                        file(part).getFileName() + "." + UUID.nameUUIDFromBytes(bytes) + suffix),
                 bytes);
     }
 
     /** Returns the oldest events that a failover left behind and that the chain still lacks. */
-    List<NotedDeed> toCarry(AuditChain chain, int most) throws IOException {
+    List<NotedDeed> eventsToCarryOver(AuditChain chain, int limit) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(folder.resolve("aside"))) {
-            files = all.filter(f -> f.toString().endsWith(TO_CARRY)).sorted().toList();
+            files = all.filter(f -> f.toString().endsWith(CARRY_OVER_SUFFIX)).sorted().toList();
         } catch (NoSuchFileException e) {
             return List.of();
         }
         for (Path file : files) {
             List<NotedDeed> lacking =
-                    lines(file, MOST_BYTES).stream()
+                    readLines(file, MAX_PART_BYTES).stream()
                             .flatMap(l -> AuditEntry.read(l).stream())
                             .map(AuditEntry::noted)
                             .filter(n -> !chain.has(n, true))
-                            .limit(most)
+                            .limit(limit)
                             .toList();
             if (!lacking.isEmpty()) {
                 return lacking;
@@ -172,7 +172,7 @@ final class AuditArchive {
             Files.move(
                     file,
                     file.resolveSibling(
-                            file.getFileName().toString().replace(TO_CARRY, ".carried")),
+                            file.getFileName().toString().replace(CARRY_OVER_SUFFIX, ".carried")),
                     StandardCopyOption.ATOMIC_MOVE);
         }
         return List.of();

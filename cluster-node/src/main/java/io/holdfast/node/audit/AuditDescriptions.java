@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AuditDescriptions {
     /** Audit actions that cannot be derived from the method name. */
-    private static final Map<String, String> ACTIONS =
+    private static final Map<String, String> ACTIONS_BY_METHOD =
             Map.ofEntries(
                     Map.entry("failover", "fail over"),
                     Map.entry("switchover", "switch over"),
@@ -75,7 +75,7 @@ final class AuditDescriptions {
                     Map.entry("change", "change resources"));
 
     /** The first of these fields present in a request becomes the event's subject. */
-    private static final List<String> SUBJECTS =
+    private static final List<String> SUBJECT_FIELDS =
             List.of(
                     "name",
                     "client",
@@ -92,7 +92,7 @@ final class AuditDescriptions {
                     "id");
 
     /** Request fields that are safe to log as details. */
-    private static final Set<String> DETAILS =
+    private static final Set<String> DETAIL_FIELDS =
             Set.of(
                     "reason",
                     "referenceGroup",
@@ -110,60 +110,67 @@ final class AuditDescriptions {
                     "role",
                     "says");
 
-    private static final Pattern KEY_LIKE = Pattern.compile("[A-Za-z0-9+/_=-]{60,}");
-    private static final int MOST_VALUE = 300;
+    private static final Pattern KEY_PATTERN = Pattern.compile("[A-Za-z0-9+/_=-]{60,}");
+    private static final int MAX_VALUE_CHARS = 300;
 
     private AuditDescriptions() {}
 
     /** Describes a request as if it had succeeded: one event, or one per resource. */
-    static List<Deed> asked(
-            String who, String method, @Nullable Object request, ClusterState before) {
+    static List<Deed> describeRequest(
+            String actor, String method, @Nullable Object request, ClusterState before) {
         return switch (request) {
             case ResourceView put when method.equals("putResource") ->
-                    List.of(put(who, put, before));
-            case UUID id when method.equals("deleteResource") -> List.of(delete(who, id, before));
+                    List.of(describePut(actor, put, before));
+            case UUID id when method.equals("deleteResource") ->
+                    List.of(describeDelete(actor, id, before));
             case Requests.Changes all when !all.put().isEmpty() || !all.delete().isEmpty() ->
                     Stream.concat(
-                                    all.put().stream().map(r -> put(who, r, before)),
-                                    all.delete().stream().map(id -> delete(who, id, before)))
+                                    all.put().stream().map(r -> describePut(actor, r, before)),
+                                    all.delete().stream()
+                                            .map(id -> describeDelete(actor, id, before)))
                             .toList();
-            case null, default -> List.of(other(who, method, request, before));
+            case null, default -> List.of(describeOther(actor, method, request, before));
         };
     }
 
     /** Describes a call by its name only. */
-    static Deed bare(String who, String method) {
-        return new Deed(who, ACTIONS.getOrDefault(method, words(method)), "", Deed.Result.DONE, "");
+    static Deed nameOnly(String actor, String method) {
+        return new Deed(
+                actor,
+                ACTIONS_BY_METHOD.getOrDefault(method, splitCamelCase(method)),
+                "",
+                Deed.Result.DONE,
+                "");
     }
 
     /** Combines the events of one call into a single event. */
-    static Deed together(List<Deed> asked) {
-        return asked.size() == 1
-                ? asked.getFirst()
+    static Deed combine(List<Deed> events) {
+        return events.size() == 1
+                ? events.getFirst()
                 : new Deed(
-                        asked.getFirst().who(),
+                        events.getFirst().who(),
                         "change resources",
-                        asked.size() + " resources",
+                        events.size() + " resources",
                         Deed.Result.DONE,
-                        asked.stream()
+                        events.stream()
                                 .limit(Deed.MOST_DETAIL / 10)
                                 .map(d -> d.action() + " " + d.subject())
                                 .collect(Collectors.joining(", ")));
     }
 
     /** Adds the response's details to the event. */
-    static Deed answered(Deed asked, @Nullable Object answer) {
-        return switch (answer) {
-            case Saved<?> saved -> answered(asked, saved.result());
+    static Deed withResponse(Deed event, @Nullable Object response) {
+        return switch (response) {
+            case Saved<?> saved -> withResponse(event, saved.result());
             case JobView job ->
-                    asked.ended(
+                    event.ended(
                             job.state() == JobView.State.FAILED
                                     ? Deed.Result.FAILED
                                     : Deed.Result.DONE,
                             "job " + job.id());
-            case ImportApi.ImportJob begun -> asked.ended(Deed.Result.DONE, "job " + begun.job());
+            case ImportApi.ImportJob begun -> event.ended(Deed.Result.DONE, "job " + begun.job());
             case AccountView account ->
-                    asked.ended(
+                    event.ended(
                             Deed.Result.DONE,
                             "rights: "
                                     + account.rights()
@@ -174,11 +181,11 @@ final class AuditDescriptions {
                                             .replace('_', ' '));
             case GroupRestoreApi.GroupRestore job ->
                     new Deed(
-                                    asked.who(),
-                                    asked.action(),
+                                    event.who(),
+                                    event.action(),
                                     job.to(),
                                     Deed.Result.DONE,
-                                    asked.detail())
+                                    event.detail())
                             .ended(
                                     Deed.Result.DONE,
                                     "%s %s, %s"
@@ -186,40 +193,40 @@ final class AuditDescriptions {
                                                     job.dryRun() ? "dry run" : "job",
                                                     job.id(),
                                                     Counts.of(job.size(), "device")));
-            case OwnerApi.Verdict verdict -> judged(asked, verdict);
+            case OwnerApi.Verdict verdict -> withVerdict(event, verdict);
             case RehearsalView report ->
-                    asked.ended(Deed.Result.DONE, "verdict " + report.verdict());
+                    event.ended(Deed.Result.DONE, "verdict " + report.verdict());
             case List<?> all
                     when all.stream()
                             .anyMatch(one ->
                                     one instanceof AlertApi.AlertTried tried
                                             && tried.problem() != null) ->
-                    asked.ended(Deed.Result.FAILED, "not every node could send it");
-            case HoldView hold when asked.action().equals("add hold") ->
-                    asked.ended(Deed.Result.DONE, "hold " + hold.id());
-            case ResourceView made when asked.subject().isEmpty() ->
+                    event.ended(Deed.Result.FAILED, "not every node could send it");
+            case HoldView hold when event.action().equals("add hold") ->
+                    event.ended(Deed.Result.DONE, "hold " + hold.id());
+            case ResourceView made when event.subject().isEmpty() ->
                     new Deed(
-                            asked.who(),
-                            asked.action(),
+                            event.who(),
+                            event.action(),
                             made.name(),
-                            asked.result(),
-                            asked.detail());
-            case null, default -> asked;
+                            event.result(),
+                            event.detail());
+            case null, default -> event;
         };
     }
 
     /** Logs all the evidence, because the cluster state keeps only the newest verdicts. */
-    private static Deed judged(Deed asked, OwnerApi.Verdict verdict) {
-        OwnerApi.Judgement said = verdict.judgement();
-        OwnerApi.RestoreTest test = said.test();
+    private static Deed withVerdict(Deed event, OwnerApi.Verdict verdict) {
+        OwnerApi.Judgement judgement = verdict.judgement();
+        OwnerApi.RestoreTest test = judgement.test();
         return new Deed(
-                asked.who(),
-                asked.action(),
+                event.who(),
+                event.action(),
                 test.clientName(),
                 Deed.Result.DONE,
                 String.join(
                         "; ",
-                        said.satisfied() ? "satisfied" : "not satisfied",
+                        judgement.satisfied() ? "satisfied" : "not satisfied",
                         "job " + test.job() + " of " + test.began() + ": " + test.result(),
                         test.files()
                                 + " files, "
@@ -234,24 +241,22 @@ final class AuditDescriptions {
                                 + test.point(),
                         "root " + test.root(),
                         "signature " + Objects.requireNonNull(verdict.proof()).signature(),
-                        "comment: " + said.comment()));
+                        "comment: " + judgement.comment()));
     }
 
     /** Adds why the call failed, or why its outcome is unknown. */
-    static Deed thrown(Deed asked, RuntimeException thrown) {
+    static Deed withFailure(Deed event, RuntimeException thrown) {
         return switch (thrown) {
             case ApiException e ->
-                    asked.ended(
+                    event.ended(
                             result(e),
                             LogSanitizer.of(
-                                    harmless(String.valueOf(e.getMessage()))
-                                            .replaceFirst("\\.$", ""),
-                                    2 * MOST_VALUE));
+                                    redact(String.valueOf(e.getMessage())).replaceFirst("\\.$", ""),
+                                    2 * MAX_VALUE_CHARS));
             case FormatException e ->
-                    asked.ended(
-                            Deed.Result.REFUSED, "malformed; expected " + harmless(e.expected()));
+                    event.ended(Deed.Result.REFUSED, "malformed; expected " + redact(e.expected()));
             default ->
-                    asked.ended(
+                    event.ended(
                             Deed.Result.UNKNOWN,
                             "broken off by "
                                     + thrown.getClass().getSimpleName()
@@ -270,16 +275,17 @@ final class AuditDescriptions {
     }
 
     /** Removes quoted input from an error message, since it may be a key. */
-    private static String harmless(String message) {
-        return KEY_LIKE.matcher(message.replaceAll("(?s): '.{0,201}' at position \\d+", ""))
+    private static String redact(String message) {
+        return KEY_PATTERN
+                .matcher(message.replaceAll("(?s): '.{0,201}' at position \\d+", ""))
                 .replaceAll("...");
     }
 
-    private static Deed other(
-            String who, String method, @Nullable Object request, ClusterState state) {
+    private static Deed describeOther(
+            String actor, String method, @Nullable Object request, ClusterState state) {
         Map<String, Object> fields = fields(request);
         Object subject =
-                SUBJECTS.stream()
+                SUBJECT_FIELDS.stream()
                         .filter(fields::containsKey)
                         .findFirst()
                         .map(fields::remove)
@@ -288,10 +294,10 @@ final class AuditDescriptions {
         fields.forEach((name, value) -> {
             if (value instanceof Boolean on) {
                 if (on || name.equals("on")) {
-                    detail.add(on ? words(name) : "off");
+                    detail.add(on ? splitCamelCase(name) : "off");
                 }
-            } else if (DETAILS.contains(name) || SUBJECTS.contains(name)) {
-                detail.add(words(name) + ": " + shown(value));
+            } else if (DETAIL_FIELDS.contains(name) || SUBJECT_FIELDS.contains(name)) {
+                detail.add(splitCamelCase(name) + ": " + formatValue(value));
             } else if (name.equals("include")) {
                 detail.add("chosen paths only");
             } else if (name.equals("grant")) {
@@ -299,24 +305,26 @@ final class AuditDescriptions {
             }
         });
         String name =
-                StateQueries.uuid(subject.toString())
+                StateQueries.parseUuid(subject.toString())
                         .flatMap(state::resource)
                         .map(r -> r.resource().name())
-                        .orElse(shown(subject));
-        return new Deed(who, bare(who, method).action(), name, Deed.Result.DONE, detail.toString());
+                        .orElse(formatValue(subject));
+        return new Deed(
+                actor, nameOnly(actor, method).action(), name, Deed.Result.DONE, detail.toString());
     }
 
-    private static String shown(Object value) {
+    private static String formatValue(Object value) {
         return value instanceof Collection<?> many
                 ? (many.size() > 1 ? "(" + many.size() + ") " : "")
                         + LogSanitizer.of(
                                 many.stream()
-                                        .map(AuditDescriptions::shown)
+                                        .map(AuditDescriptions::formatValue)
                                         .collect(Collectors.joining(", ")),
-                                3 * MOST_VALUE)
+                                3 * MAX_VALUE_CHARS)
                 : value instanceof Record
                         ? "..."
-                        : LogSanitizer.of(String.valueOf(value).replace("\n", ", "), MOST_VALUE);
+                        : LogSanitizer.of(
+                                String.valueOf(value).replace("\n", ", "), MAX_VALUE_CHARS);
     }
 
     /** Returns the request's non-empty fields by name. */
@@ -339,42 +347,46 @@ final class AuditDescriptions {
         return fields;
     }
 
-    private static String words(String camelCase) {
+    private static String splitCamelCase(String camelCase) {
         return camelCase.replaceAll("([A-Z])", " $1").transform(Letters::lower);
     }
 
-    private static Deed delete(String who, UUID id, ClusterState state) {
+    private static Deed describeDelete(String actor, UUID id, ClusterState state) {
         Optional<Resource> old = state.resource(id).map(VersionedResource::resource);
         return new Deed(
-                who,
+                actor,
                 "remove " + old.map(r -> r.type().word()).orElse("resource"),
                 old.map(Resource::name).orElse(id.toString()),
                 Deed.Result.DONE,
                 "");
     }
 
-    private static Deed put(String who, ResourceView view, ClusterState state) {
+    private static Deed describePut(String actor, ResourceView view, ClusterState state) {
         Resource now = view.toResource();
         Optional<Resource> old = state.resource(now.id()).map(VersionedResource::resource);
-        Map<String, String> was = old.map(AuditDescriptions::told).orElse(Map.of());
-        Map<String, String> is = told(now);
+        Map<String, String> was = old.map(AuditDescriptions::loggableFields).orElse(Map.of());
+        Map<String, String> is = loggableFields(now);
         StringJoiner detail = new StringJoiner("; ");
         old.filter(o -> !o.name().equals(now.name()))
                 .ifPresent(o -> detail.add("was called " + o.name()));
-        for (String key : different(was, is)) {
+        for (String key : changedKeys(was, is)) {
             detail.add(
                     key
                             + ": "
-                            + (old.isEmpty() ? "" : shown(was.getOrDefault(key, "(none)")) + " -> ")
-                            + shown(is.getOrDefault(key, "(none)")));
+                            + (old.isEmpty()
+                                    ? ""
+                                    : formatValue(was.getOrDefault(key, "(none)")) + " -> ")
+                            + formatValue(is.getOrDefault(key, "(none)")));
         }
-        Set<String> untold =
-                different(old.map(AuditDescriptions::untold).orElse(Map.of()), untold(now));
-        if (old.isPresent() && !untold.isEmpty()) {
-            detail.add("changed, and not shown: " + String.join(", ", untold));
+        Set<String> hidden =
+                changedKeys(
+                        old.map(AuditDescriptions::hiddenFields).orElse(Map.of()),
+                        hiddenFields(now));
+        if (old.isPresent() && !hidden.isEmpty()) {
+            detail.add("changed, and not shown: " + String.join(", ", hidden));
         }
         return new Deed(
-                who,
+                actor,
                 (old.isEmpty() ? "add " : "change ") + now.type().word(),
                 now.name(),
                 Deed.Result.DONE,
@@ -382,27 +394,27 @@ final class AuditDescriptions {
     }
 
     /** Returns the user-editable fields, except free-text notes. */
-    private static Map<String, String> told(Resource resource) {
+    private static Map<String, String> loggableFields(Resource resource) {
         Optional<EditableResourceType> kind = EditableResourceType.of(resource.type());
-        Map<String, String> told =
+        Map<String, String> fields =
                 new TreeMap<>(kind.map(k -> k.words(resource)).orElse(resource.info()));
-        told.keySet()
+        fields.keySet()
                 .removeIf(key ->
-                        kind.isPresent() ? key.startsWith("notes.") : !DETAILS.contains(key));
-        return told;
+                        kind.isPresent() ? key.startsWith("notes.") : !DETAIL_FIELDS.contains(key));
+        return fields;
     }
 
     /** Returns the program-written fields, such as keys, whose values must not be logged. */
-    private static Map<String, String> untold(Resource resource) {
-        Map<String, String> untold = new TreeMap<>(resource.optional());
+    private static Map<String, String> hiddenFields(Resource resource) {
+        Map<String, String> hidden = new TreeMap<>(resource.optional());
         if (EditableResourceType.of(resource.type()).isEmpty()) {
-            untold.putAll(resource.info());
-            untold.keySet().removeAll(DETAILS);
+            hidden.putAll(resource.info());
+            hidden.keySet().removeAll(DETAIL_FIELDS);
         }
-        return untold;
+        return hidden;
     }
 
-    private static Set<String> different(Map<String, String> a, Map<String, String> b) {
+    private static Set<String> changedKeys(Map<String, String> a, Map<String, String> b) {
         return Stream.concat(a.keySet().stream(), b.keySet().stream())
                 .filter(key -> !Objects.equals(a.get(key), b.get(key)))
                 .collect(Collectors.toCollection(TreeSet::new));

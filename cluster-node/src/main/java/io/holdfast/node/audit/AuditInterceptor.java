@@ -23,110 +23,118 @@ public final class AuditInterceptor {
      * Non-GET calls that are treated as reads: a package takes effect only when a statement names it, and an import is audited
      * at its start.
      */
-    private static final Set<String> READS = Set.of("forecast", "uploadPackage", "reportImport");
+    private static final Set<String> READ_LIKE_CALLS =
+            Set.of("forecast", "uploadPackage", "reportImport");
 
     /** Reads that are audited when refused for lack of permission. */
-    private static final Set<String> GUARDED = Set.of("ls", "changes", "frames", "auditPart");
+    private static final Set<String> SENSITIVE_READS =
+            Set.of("ls", "changes", "frames", "auditPart");
 
     /** The read that gives a backup's key to whoever has the passphrase. It is audited like a restore. */
-    private static final String OPENS = "sealedPiece";
+    private static final String OPEN_BACKUP_CALL = "sealedPiece";
 
     /** Calls that fan out to every node. Only the node that received the original call audits them. */
-    private static final Set<String> AT_EVERY_NODE = Set.of("testAlert", "renewCertificates");
+    private static final Set<String> FAN_OUT_CALLS = Set.of("testAlert", "renewCertificates");
 
-    private static final int MOST_POLLED = 100;
+    private static final int MAX_TRACKED_POLLS = 100;
 
-    private final NodeApi inner;
+    private final NodeApi delegate;
     private final AuditSpool spool;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
 
     /** Verifications that are already audited. Callers repeat the request to poll for progress. */
-    private final Set<List<Object>> polled = ConcurrentHashMap.newKeySet();
+    private final Set<List<Object>> auditedPolls = ConcurrentHashMap.newKeySet();
 
-    private AuditInterceptor(NodeApi inner, AuditSpool spool, Supplier<ClusterState> record) {
-        this.inner = inner;
+    private AuditInterceptor(
+            NodeApi delegate, AuditSpool spool, Supplier<ClusterState> clusterState) {
+        this.delegate = delegate;
         this.spool = spool;
-        this.record = record;
+        this.clusterState = clusterState;
     }
 
     /** Wraps the API so that its calls are audited. */
-    public static NodeApi around(NodeApi node, AuditSpool spool, Supplier<ClusterState> record) {
-        return Apis.answering(new AuditInterceptor(node, spool, record)::answer);
+    public static NodeApi wrap(
+            NodeApi node, AuditSpool spool, Supplier<ClusterState> clusterState) {
+        return Apis.answering(new AuditInterceptor(node, spool, clusterState)::intercept);
     }
 
-    private Object answer(Apis.Call call) {
+    private Object intercept(Apis.Call call) {
         Caller caller = Caller.current().orElse(null);
         if (caller == null
                 || caller.isNode()
-                || (caller.forwardedBy() != null && AT_EVERY_NODE.contains(call.name()))) {
-            return call.on(inner);
+                || (caller.forwardedBy() != null && FAN_OUT_CALLS.contains(call.name()))) {
+            return call.on(delegate);
         }
-        if ((call.route().startsWith("GET ") && !call.name().equals(OPENS))
-                || READS.contains(call.name())) {
-            return read(call, caller);
+        if ((call.route().startsWith("GET ") && !call.name().equals(OPEN_BACKUP_CALL))
+                || READ_LIKE_CALLS.contains(call.name())) {
+            return invokeRead(call, caller);
         }
         if (!(call.argument() instanceof Requests.Verify verify)) {
-            return change(call, caller);
+            return invokeWrite(call, caller);
         }
         List<Object> poll = List.of(caller.id(), verify);
-        Object answer = polled.contains(poll) ? call.on(inner) : change(call, caller);
-        if (polled.size() >= MOST_POLLED) {
-            polled.clear();
+        Object answer = auditedPolls.contains(poll) ? call.on(delegate) : invokeWrite(call, caller);
+        if (auditedPolls.size() >= MAX_TRACKED_POLLS) {
+            auditedPolls.clear();
         }
-        polled.add(poll);
+        auditedPolls.add(poll);
         return answer;
     }
 
-    private Object read(Apis.Call call, Caller caller) {
+    private Object invokeRead(Apis.Call call, Caller caller) {
         try {
-            return call.on(inner);
+            return call.on(delegate);
         } catch (ApiException e) {
-            if (e.isForbidden() && GUARDED.contains(call.name())) {
+            if (e.isForbidden() && SENSITIVE_READS.contains(call.name())) {
                 spool.note(
-                        AuditDescriptions.thrown(
-                                AuditDescriptions.bare(caller.id(), call.name()), e),
+                        AuditDescriptions.withFailure(
+                                AuditDescriptions.nameOnly(caller.id(), call.name()), e),
                         origin(caller));
             }
             throw e;
         }
     }
 
-    private Object change(Apis.Call call, Caller caller) {
-        List<Deed> asked = asked(call, caller);
-        Deed whole = AuditDescriptions.together(asked);
-        boolean hurries = call.argument() instanceof Requests.Failover;
-        AuditSpool.Draft draft = spool.begin(whole, origin(caller));
-        if (!hurries) {
-            spool.await();
+    private Object invokeWrite(Apis.Call call, Caller caller) {
+        List<Deed> events = describe(call, caller);
+        Deed combined = AuditDescriptions.combine(events);
+        boolean urgent = call.argument() instanceof Requests.Failover;
+        AuditSpool.Draft draft = spool.begin(combined, origin(caller));
+        if (!urgent) {
+            spool.awaitWritten();
         }
         SentOn sentOn = new SentOn();
         List<Deed> outcome =
-                List.of(whole.ended(Deed.Result.UNKNOWN, "broken off; see the node's log"));
+                List.of(combined.ended(Deed.Result.UNKNOWN, "broken off; see the node's log"));
         try {
-            Object answer = sentOn.during(() -> call.on(inner));
-            outcome = asked.stream().map(deed -> AuditDescriptions.answered(deed, answer)).toList();
+            Object answer = sentOn.during(() -> call.on(delegate));
+            outcome =
+                    events.stream()
+                            .map(deed -> AuditDescriptions.withResponse(deed, answer))
+                            .toList();
             return answer;
         } catch (RuntimeException e) {
-            outcome = List.of(AuditDescriptions.thrown(whole, e));
+            outcome = List.of(AuditDescriptions.withFailure(combined, e));
             throw e;
         } finally {
             spool.end(
                     draft,
-                    sentOn.wasAnswered() && !AT_EVERY_NODE.contains(call.name())
+                    sentOn.wasAnswered() && !FAN_OUT_CALLS.contains(call.name())
                             ? List.of()
                             : outcome);
-            if (!hurries) {
-                spool.await();
+            if (!urgent) {
+                spool.awaitWritten();
             }
         }
     }
 
-    private List<Deed> asked(Apis.Call call, Caller caller) {
+    private List<Deed> describe(Apis.Call call, Caller caller) {
         try {
-            return AuditDescriptions.asked(caller.id(), call.name(), call.argument(), record.get());
+            return AuditDescriptions.describeRequest(
+                    caller.id(), call.name(), call.argument(), clusterState.get());
         } catch (RuntimeException e) {
             // Rejecting a malformed request is left to the service that handles it.
-            return List.of(AuditDescriptions.bare(caller.id(), call.name()));
+            return List.of(AuditDescriptions.nameOnly(caller.id(), call.name()));
         }
     }
 

@@ -30,14 +30,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditLogSync implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLogSync.class);
-    private static final Duration BUSY = Duration.ofMillis(200);
-    private static final Duration CALM = Duration.ofSeconds(30);
-    private static final Duration RETRY = Duration.ofSeconds(3);
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(200);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
     /** Delay before requesting a part that no peer had, unless the set of reachable peers changes. */
-    private static final Duration ASK_AGAIN = Duration.ofMinutes(10);
+    private static final Duration REFETCH_DELAY = Duration.ofMinutes(10);
 
-    private static final int PARTS_A_ROUND = 4;
+    private static final int MAX_PARTS_PER_ROUND = 4;
 
     private final AuditPeers peers;
     private final AuditSpool spool;
@@ -45,15 +45,16 @@ public final class AuditLogSync implements AutoCloseable {
     private final InstantSource clock;
 
     /** Parts whose files fail verification, each with the earliest time to fetch it. */
-    private final Map<Long, Instant> wanted = new java.util.concurrent.ConcurrentSkipListMap<>();
+    private final Map<Long, Instant> partsToRepair =
+            new java.util.concurrent.ConcurrentSkipListMap<>();
 
-    private final Object entering = new Object();
-    private List<String> asked = List.of();
-    private AuditChain filed = AuditChain.EMPTY;
-    private Epoch filedIn = ClusterState.NO_EPOCH;
-    private boolean mayHaveToCarry = true;
+    private final Object appendLock = new Object();
+    private List<String> lastReachablePeers = List.of();
+    private AuditChain archivedChain = AuditChain.EMPTY;
+    private Epoch archivedEpoch = ClusterState.NO_EPOCH;
+    private boolean carryOverPending = true;
     private volatile String diskProblem = "";
-    private volatile String holdUp = "";
+    private volatile String submitProblem = "";
     private @Nullable Thread thread;
 
     /**
@@ -80,8 +81,8 @@ public final class AuditLogSync implements AutoCloseable {
                         .start(() -> {
                             try {
                                 while (true) {
-                                    Duration pause = round() ? BUSY : RETRY;
-                                    backoff.rest(pause, isFetching() ? pause : CALM);
+                                    Duration pause = runRound() ? BUSY_INTERVAL : RETRY_DELAY;
+                                    backoff.sleep(pause, isFetching() ? pause : IDLE_INTERVAL);
                                 }
                             } catch (InterruptedException e) {
                                 LOG.debug("stopped");
@@ -94,31 +95,31 @@ public final class AuditLogSync implements AutoCloseable {
      *
      * @return false if a step failed
      */
-    boolean round() {
+    boolean runRound() {
         try {
             if (peers.state().isSeeded()) {
                 AuditChain chain = peers.state().auditChain();
                 try {
-                    chain = file();
-                    fetch();
+                    chain = archiveChain();
+                    fetchParts();
                     diskProblem = "";
                 } catch (IOException e) {
-                    failed(e); // submitting the spooled entries matters even more now
+                    recordFailure(e); // submitting the spooled entries matters even more now
                 }
-                spool.forget(chain);
-                handIn(chain);
+                spool.removeCommitted(chain);
+                submitPending(chain);
             }
-            holdUp = "";
+            submitProblem = "";
             return diskProblem.isEmpty();
         } catch (ApiException e) {
-            holdUp = String.valueOf(e.getMessage());
+            submitProblem = String.valueOf(e.getMessage());
         } catch (IOException | RuntimeException e) {
-            failed(e);
+            recordFailure(e);
         }
         return false;
     }
 
-    private void failed(Exception e) {
+    private void recordFailure(Exception e) {
         if (diskProblem.isEmpty() && !Thread.currentThread().isInterrupted()) {
             LOG.error("Cannot write the audit log; retrying", e);
         }
@@ -126,8 +127,9 @@ public final class AuditLogSync implements AutoCloseable {
     }
 
     /** Returns a health fact while this node cannot write the audit log. */
-    public Stream<HealthChecks.Fact> facts() {
-        return problem().stream().map(why -> new HealthChecks.Fact.AuditNotKept(peers.self(), why));
+    public Stream<HealthChecks.Fact> healthFacts() {
+        return problem().stream()
+                .map(why -> new HealthChecks.Fact.AuditNotKept(peers.nodeId(), why));
     }
 
     Optional<String> problem() {
@@ -135,8 +137,8 @@ public final class AuditLogSync implements AutoCloseable {
     }
 
     /** Returns why the leader has not accepted the pending entries; empty if it has, or if there is no leader. */
-    String holdUp() {
-        return holdUp;
+    String submitProblem() {
+        return submitProblem;
     }
 
     /**
@@ -144,85 +146,93 @@ public final class AuditLogSync implements AutoCloseable {
      *
      * @return the chain that was archived
      */
-    synchronized AuditChain file() throws IOException {
+    synchronized AuditChain archiveChain() throws IOException {
         ClusterState state = peers.state();
         AuditChain chain = state.auditChain();
-        if (!chain.head().equals(filed.head())) {
-            long first = state.epoch().equals(filedIn) ? Math.max(0, filed.newestPart()) : 0;
+        if (!chain.head().equals(archivedChain.head())) {
+            long first =
+                    state.epoch().equals(archivedEpoch)
+                            ? Math.max(0, archivedChain.newestPart())
+                            : 0;
             for (long part = first; part <= chain.newestPart(); part++) {
                 if (part >= chain.newestPart() - 1) {
                     write(part, chain.lines(part), state);
                 } else if (!archive.endsWith(part, chain.seal(part))) {
-                    mend(part);
+                    repairSoon(part);
                 }
             }
-            filed = chain;
-            filedIn = state.epoch();
+            archivedChain = chain;
+            archivedEpoch = state.epoch();
         }
         return chain;
     }
 
-    private synchronized void write(long part, List<String> proved, ClusterState state)
+    private synchronized void write(long part, List<String> verified, ClusterState state)
             throws IOException {
-        mayHaveToCarry = true;
-        if (archive.write(part, proved, state)) {
+        carryOverPending = true;
+        if (archive.write(part, verified, state)) {
             LOG.warn(
                     "{} failed verification and was repaired; the old copy is in the folder 'aside'",
                     archive.file(part));
             spool.note(
                     new Deed(
-                            "node " + peers.self(),
+                            "node " + peers.nodeId(),
                             "mend audit log",
                             archive.file(part).getFileName().toString(),
                             Deed.Result.DONE,
                             "the file was not what the record proves; what it said is kept in the folder aside"),
                     Origin.NONE);
         }
-        wanted.remove(part);
+        partsToRepair.remove(part);
     }
 
     /** Schedules the repair of a part's file for the next rounds. */
-    void mend(long part) {
-        wanted.put(part, Instant.EPOCH);
+    void repairSoon(long part) {
+        partsToRepair.put(part, Instant.EPOCH);
     }
 
     /**
      * Like {@link #repairSoon}, but keeps an existing delay, so that two nodes lacking a part do not query each other in a
      * loop.
      */
-    void suspect(long part) {
-        wanted.putIfAbsent(part, Instant.EPOCH);
+    void scheduleRepair(long part) {
+        partsToRepair.putIfAbsent(part, Instant.EPOCH);
     }
 
     private boolean isFetching() {
-        return wanted.containsValue(Instant.EPOCH);
+        return partsToRepair.containsValue(Instant.EPOCH);
     }
 
-    private void fetch() throws IOException {
-        if (wanted.isEmpty()) {
+    private void fetchParts() throws IOException {
+        if (partsToRepair.isEmpty()) {
             return;
         }
-        List<String> there = peers.others().stream().filter(peers::isThere).toList();
-        if (!there.equals(asked)) {
-            wanted.keySet().forEach(this::mend);
-            asked = there;
+        List<String> reachable = peers.otherNodes().stream().filter(peers::isReachable).toList();
+        if (!reachable.equals(lastReachablePeers)) {
+            partsToRepair.keySet().forEach(this::repairSoon);
+            lastReachablePeers = reachable;
         }
         Instant now = clock.instant();
         for (long part :
-                wanted.entrySet().stream()
+                partsToRepair.entrySet().stream()
                         .filter(e -> !e.getValue().isAfter(now))
                         .map(Map.Entry::getKey)
-                        .limit(PARTS_A_ROUND)
+                        .limit(MAX_PARTS_PER_ROUND)
                         .toList()) {
             // The first try may meet a node that is just starting.
-            wanted.put(part, now.plus(Instant.EPOCH.equals(wanted.get(part)) ? CALM : ASK_AGAIN));
-            if (take(part, peers.state().auditChain().lines(part))
-                    || take(part, archive.read(part))) {
+            partsToRepair.put(
+                    part,
+                    now.plus(
+                            Instant.EPOCH.equals(partsToRepair.get(part))
+                                    ? IDLE_INTERVAL
+                                    : REFETCH_DELAY));
+            if (archiveIfValid(part, peers.state().auditChain().lines(part))
+                    || archiveIfValid(part, archive.read(part))) {
                 continue;
             }
-            for (String node : there) {
+            for (String node : reachable) {
                 try {
-                    if (take(part, peers.ask(node).auditPart(part))) {
+                    if (archiveIfValid(part, peers.clientFor(node).auditPart(part))) {
                         break;
                     }
                 } catch (ApiException e) {
@@ -237,52 +247,54 @@ public final class AuditLogSync implements AutoCloseable {
      *
      * @return whether the part no longer needs repair
      */
-    private synchronized boolean take(long part, List<String> lines) throws IOException {
+    private synchronized boolean archiveIfValid(long part, List<String> lines) throws IOException {
         ClusterState state = peers.state();
         if (part > state.auditChain().newestPart()) {
-            wanted.remove(part);
+            partsToRepair.remove(part);
         } else if (state.auditChain().flaw(part, lines).isEmpty()) {
             write(part, lines, state);
         }
-        return !wanted.containsKey(part);
+        return !partsToRepair.containsKey(part);
     }
 
-    private void handIn(AuditChain chain) throws IOException {
+    private void submitPending(AuditChain chain) throws IOException {
         Optional<String> leader = peers.leader();
         if (leader.isEmpty() || peers.state().draining().isPresent()) {
             return;
         }
         List<NotedDeed> own = spool.oldest(StateCommand.MAX_DEEDS);
         boolean carried = own.isEmpty();
-        List<NotedDeed> deeds = carried ? toCarry(chain) : own;
-        if (leader.get().equals(peers.self())) {
-            if (!deeds.isEmpty() || chain.size() == 0) {
-                enter(peers.self(), deeds, carried);
-                spool.forget(file());
+        List<NotedDeed> events = carried ? eventsToCarryOver(chain) : own;
+        if (leader.get().equals(peers.nodeId())) {
+            if (!events.isEmpty() || chain.size() == 0) {
+                append(peers.nodeId(), events, carried);
+                spool.removeCommitted(archiveChain());
             }
-        } else if (!deeds.isEmpty()) {
-            peers.ask(leader.get())
+        } else if (!events.isEmpty()) {
+            peers.clientFor(leader.get())
                     .enterDeeds(
                             new AuditApi.NotedDeeds(
-                                    deeds.stream().map(NotedDeed::line).toList(), carried));
+                                    events.stream().map(NotedDeed::line).toList(), carried));
         }
     }
 
-    private synchronized List<NotedDeed> toCarry(AuditChain chain) throws IOException {
-        List<NotedDeed> deeds =
-                mayHaveToCarry ? archive.toCarry(chain, StateCommand.MAX_DEEDS) : List.of();
-        mayHaveToCarry = !deeds.isEmpty();
-        return deeds;
+    private synchronized List<NotedDeed> eventsToCarryOver(AuditChain chain) throws IOException {
+        List<NotedDeed> events =
+                carryOverPending
+                        ? archive.eventsToCarryOver(chain, StateCommand.MAX_DEEDS)
+                        : List.of();
+        carryOverPending = !events.isEmpty();
+        return events;
     }
 
     /** At the leader: appends a node's events. This evicts old entries from the cluster state, so those are archived first. */
-    void enter(String node, List<NotedDeed> deeds, boolean carried) throws IOException {
-        synchronized (entering) {
-            AuditChain chain = file();
-            if (chain.size() > 0 && deeds.stream().allMatch(d -> chain.has(d, carried))) {
+    void append(String node, List<NotedDeed> events, boolean carried) throws IOException {
+        synchronized (appendLock) {
+            AuditChain chain = archiveChain();
+            if (chain.size() > 0 && events.stream().allMatch(d -> chain.has(d, carried))) {
                 return;
             }
-            peers.submit(new StateCommand.DeedsNoted(node, deeds, carried));
+            peers.submit(new StateCommand.DeedsNoted(node, events, carried));
         }
     }
 
@@ -291,7 +303,7 @@ public final class AuditLogSync implements AutoCloseable {
         if (thread != null) {
             thread.interrupt();
             try {
-                thread.join(RETRY);
+                thread.join(RETRY_DELAY);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /** The rest of the cluster, as one node's audit log needs it. */
 public interface AuditPeers {
-    String self();
+    String nodeId();
 
     /** The locally applied cluster state. */
     ClusterState state();
@@ -20,11 +20,11 @@ public interface AuditPeers {
     void submit(StateCommand.DeedsNoted command);
 
     /** Returns the ids of the other nodes, except those of an abandoned site. */
-    List<String> others();
+    List<String> otherNodes();
 
     /** Whether the node has responded recently. */
-    boolean isThere(String node);
+    boolean isReachable(String node);
 
     /** A client for another node, with this node's identity. */
-    AuditApi ask(String node);
+    AuditApi clientFor(String node);
 }

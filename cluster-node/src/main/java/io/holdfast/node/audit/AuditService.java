@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 
 /** Serves audit log queries from this node's cluster state and archive. Returns only verified entries. Thread-safe. */
 final class AuditService implements AuditApi {
-    private static final int PARTS_A_CALL = 20;
-    private static final int MOST_PROBLEMS = 20;
+    private static final int MAX_PARTS_PER_CALL = 20;
+    private static final int MAX_PROBLEMS = 20;
 
     private final AuditLogSync sync;
     private final AuditArchive archive;
@@ -31,7 +31,7 @@ final class AuditService implements AuditApi {
     private final AuditPeers peers;
 
     /** Allows only one full scan of the archive at a time. */
-    private final Object reading = new Object();
+    private final Object scanLock = new Object();
 
     AuditService(AuditLogSync sync, AuditArchive archive, AuditSpool spool, AuditPeers peers) {
         this.sync = sync;
@@ -42,9 +42,10 @@ final class AuditService implements AuditApi {
 
     @Override
     public AuditPage audit(AuditFilter filter) {
-        Predicate<AuditView> fits = fits(filter);
+        Predicate<AuditView> matcher = matcher(filter);
         List<NotedDeed> spooled =
-                spool.all(); // read first, so an event appended meanwhile is in the spool or the chain
+                spool.all(); // read first, so an event appended meanwhile is in the spool or the
+        // chain
         AuditChain chain = peers.state().auditChain();
         int limit = Math.clamp(filter.limit(), 1, AuditFilter.MOST);
         long next =
@@ -53,22 +54,25 @@ final class AuditService implements AuditApi {
                         : Math.clamp(filter.before(), 1, chain.size() + 1);
         List<AuditView> found = new ArrayList<>();
         List<String> problems = new ArrayList<>();
-        for (int parts = 0; next > 1 && found.size() < limit && parts < PARTS_A_CALL; parts++) {
+        for (int parts = 0;
+                next > 1 && found.size() < limit && parts < MAX_PARTS_PER_CALL;
+                parts++) {
             long part = AuditEntry.partOf(next - 1);
             long first = part * AuditEntry.PART + 1;
             try {
-                List<String> lines = proved(chain, part);
+                List<String> lines = verifiedLines(chain, part);
                 while (next > first && found.size() < limit) {
                     AuditEntry entry =
                             AuditEntry.read(lines.get((int) (--next - first))).orElseThrow();
                     Optional.of(AuditView.of(entry.number(), entry.noted(), entry.carriedBy()))
-                            .filter(fits)
+                            .filter(matcher)
                             .ifPresent(found::add);
                     if (filter.since() != null
                             && Moment.isToCome(
                                     filter.since(),
                                     ChronoUnit.MICROS.between(Instant.EPOCH, entry.entered()))) {
-                        next = 1; // earlier entries are older still: events are appended after they occur
+                        next = 1; // earlier entries are older still: events are appended after
+                        // they occur
                     }
                 }
             } catch (ApiException e) {
@@ -80,12 +84,12 @@ final class AuditService implements AuditApi {
         sync.problem()
                 .ifPresent(why ->
                         problems.add(
-                                "Node " + peers.self() + " cannot write the audit log: " + why));
-        Optional.of(sync.holdUp())
+                                "Node " + peers.nodeId() + " cannot write the audit log: " + why));
+        Optional.of(sync.submitProblem())
                 .filter(why -> !why.isEmpty() && !waiting.isEmpty())
                 .ifPresent(problems::add);
         return new AuditPage(
-                peers.self(),
+                peers.nodeId(),
                 chain.size(),
                 chain.head(),
                 found,
@@ -93,13 +97,13 @@ final class AuditService implements AuditApi {
                 waiting.size(),
                 waiting.reversed().stream()
                         .map(n -> AuditView.of(0, n, ""))
-                        .filter(fits)
+                        .filter(matcher)
                         .limit(filter.before() == null ? limit : 0)
                         .toList(),
                 problems);
     }
 
-    private static Predicate<AuditView> fits(AuditFilter filter) {
+    private static Predicate<AuditView> matcher(AuditFilter filter) {
         String result = filter.result() == null ? null : Deed.Result.ofWord(filter.result()).word();
         String text = Objects.requireNonNullElse(filter.text(), "").transform(Letters::lower);
         long since = Objects.requireNonNullElse(filter.since(), 0L);
@@ -128,21 +132,21 @@ final class AuditService implements AuditApi {
                     "The audit log has no part "
                             + part
                             + " at node "
-                            + peers.self()
+                            + peers.nodeId()
                             + ": it has "
                             + chain.size()
                             + " entries",
                     "See: holdfast audit list");
         }
-        return proved(chain, part);
+        return verifiedLines(chain, part);
     }
 
-    private List<String> proved(AuditChain chain, long part) {
-        List<String> inRecord = chain.lines(part);
-        return inRecord.isEmpty() ? onDisk(chain, part) : inRecord;
+    private List<String> verifiedLines(AuditChain chain, long part) {
+        List<String> inState = chain.lines(part);
+        return inState.isEmpty() ? readVerified(chain, part) : inState;
     }
 
-    private List<String> onDisk(AuditChain chain, long part) {
+    private List<String> readVerified(AuditChain chain, long part) {
         String flaw;
         try {
             List<String> all = archive.read(part);
@@ -158,29 +162,29 @@ final class AuditService implements AuditApi {
         } catch (IOException e) {
             flaw = ErrorText.of(e);
         }
-        sync.suspect(part);
+        sync.scheduleRepair(part);
         throw new ApiException(
                 ApiException.Kind.UNAVAILABLE,
-                "In " + archive.file(part) + " of node " + peers.self() + ", " + flaw,
+                "In " + archive.file(part) + " of node " + peers.nodeId() + ", " + flaw,
                 "The node fetches that file again, if another one has it; see: holdfast audit verify");
     }
 
     @Override
     public List<AuditProof> verifyAudit() {
-        List<AuditProof> proofs = new ArrayList<>(List.of(own()));
+        List<AuditProof> proofs = new ArrayList<>(List.of(verifyLocal()));
         if (Caller.current().map(Caller::forwardedBy).isEmpty()) {
-            peers.others().forEach(node -> proofs.add(of(node)));
+            peers.otherNodes().forEach(node -> proofs.add(verifyPeer(node)));
         }
         return proofs;
     }
 
-    private AuditProof own() {
+    private AuditProof verifyLocal() {
         List<String> problems = new ArrayList<>();
         AuditChain chain = peers.state().auditChain();
         try {
-            chain = sync.file();
+            chain = sync.archiveChain();
         } catch (IOException e) {
-            problems.add("Node " + peers.self() + " cannot write its copy: " + ErrorText.of(e));
+            problems.add("Node " + peers.nodeId() + " cannot write its copy: " + ErrorText.of(e));
         }
         chain.lacking()
                 .forEach((node, count) ->
@@ -190,47 +194,48 @@ final class AuditService implements AuditApi {
                                         + node
                                         + " are missing after a failover. They are added when a node that has them returns"));
         int bad = 0;
-        synchronized (reading) {
+        synchronized (scanLock) {
             for (long part = 0; part <= chain.newestPart(); part++) {
                 try {
-                    var _ = onDisk(chain, part);
+                    var _ = readVerified(chain, part);
                 } catch (ApiException e) {
-                    sync.mend(part);
-                    if (++bad <= MOST_PROBLEMS) {
+                    sync.repairSoon(part);
+                    if (++bad <= MAX_PROBLEMS) {
                         problems.add(e.getMessage());
                     }
                 }
             }
         }
-        if (bad > MOST_PROBLEMS) {
+        if (bad > MAX_PROBLEMS) {
             problems.add(
-                    (bad - MOST_PROBLEMS)
+                    (bad - MAX_PROBLEMS)
                             + " more files of node "
-                            + peers.self()
+                            + peers.nodeId()
                             + " are damaged or missing");
         }
-        return new AuditProof(peers.self(), true, chain.size(), chain.head(), problems);
+        return new AuditProof(peers.nodeId(), true, chain.size(), chain.head(), problems);
     }
 
     /** Has another node verify its copy, and compares its chain with this node's. */
-    private AuditProof of(String node) {
+    private AuditProof verifyPeer(String node) {
         String why = "it does not answer";
         try {
-            if (peers.isThere(node)) {
-                AuditProof proof = peers.ask(node).verifyAudit().getFirst();
+            if (peers.isReachable(node)) {
+                AuditProof proof = peers.clientFor(node).verifyAudit().getFirst();
                 AuditChain chain = peers.state().auditChain();
                 long common = Math.min(chain.size(), proof.size());
                 long part = AuditEntry.partOf(common);
                 List<String> problems = new ArrayList<>(proof.problems());
                 if (common > 0
                         && !(common == proof.size()
-                                ? has(proved(chain, part), proof.head())
-                                : has(peers.ask(node).auditPart(part), chain.head()))) {
+                                ? containsHash(verifiedLines(chain, part), proof.head())
+                                : containsHash(
+                                        peers.clientFor(node).auditPart(part), chain.head()))) {
                     problems.add(
                             "Nodes "
                                     + node
                                     + " and "
-                                    + peers.self()
+                                    + peers.nodeId()
                                     + " have different chains at entry "
                                     + common
                                     + ": one has not reconciled after a failover, or its state was changed");
@@ -248,7 +253,7 @@ final class AuditService implements AuditApi {
                 List.of("The copy of node " + node + " was not checked: " + why));
     }
 
-    private static boolean has(List<String> lines, String hash) {
+    private static boolean containsHash(List<String> lines, String hash) {
         return lines.stream().map(AuditEntry::hashOf).anyMatch(hash::equals);
     }
 
@@ -263,7 +268,7 @@ final class AuditService implements AuditApi {
                                         "Refused: only nodes write into the audit log",
                                         "See: holdfast audit --help"));
         try {
-            sync.enter(
+            sync.append(
                     node.id(),
                     deeds.lines().stream()
                             .map(line -> NotedDeed.parse(String.valueOf(line)))
@@ -273,7 +278,7 @@ final class AuditService implements AuditApi {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "Node "
-                            + peers.self()
+                            + peers.nodeId()
                             + ", which leads, cannot write its copy of the audit log: "
                             + ErrorText.of(e),
                     "See: holdfast status");

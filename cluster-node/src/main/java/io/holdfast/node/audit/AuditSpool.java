@@ -26,24 +26,24 @@ import java.util.stream.Stream;
  */
 public final class AuditSpool implements Audit, AutoCloseable {
     /** The maximum number of pending events, of which refusals take at most half. The excess is only counted. */
-    static final int MOST = 50_000;
+    static final int MAX_PENDING = 50_000;
 
     /** The longest a request waits for the disk. */
-    private static final Duration PATIENCE = Duration.ofMillis(100);
+    private static final Duration WRITE_TIMEOUT = Duration.ofMillis(100);
 
-    private static final String DRAFT = "draft-";
+    private static final String DRAFT_PREFIX = "draft-";
 
-    private final String node;
-    private final String run = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
+    private final String nodeId;
+    private final String runId = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     private final InstantSource clock;
-    private final Runnable wake;
+    private final Runnable onNewEvent;
     private final WriteBehindMapFile file;
-    private final Map<String, NotedDeed> waiting = new LinkedHashMap<>();
-    private final Map<RefusalAggregator.Sum, Draft> sums = new LinkedHashMap<>();
-    private RefusalAggregator flood = new RefusalAggregator();
-    private Instant floodSince;
+    private final Map<String, NotedDeed> pending = new LinkedHashMap<>();
+    private final Map<RefusalAggregator.Sum, Draft> aggregates = new LinkedHashMap<>();
+    private RefusalAggregator aggregator = new RefusalAggregator();
+    private Instant windowStart;
     private long serial;
-    private long drafts;
+    private long draftCount;
 
     /** An unfinished event, and its key in the file. */
     record Draft(String key, NotedDeed noted) {}
@@ -53,12 +53,12 @@ public final class AuditSpool implements Audit, AutoCloseable {
      *
      * @param onNewEvent called when an event is queued
      */
-    public AuditSpool(Path folder, String node, InstantSource clock, Runnable wake)
+    public AuditSpool(Path folder, String nodeId, InstantSource clock, Runnable onNewEvent)
             throws IOException {
-        this.node = node;
+        this.nodeId = nodeId;
         this.clock = clock;
-        this.wake = wake;
-        this.floodSince = clock.instant();
+        this.onNewEvent = onNewEvent;
+        this.windowStart = clock.instant();
         Path path = folder.resolve("waiting");
         int damaged = 0;
         for (var left : WriteBehindMapFile.read(path).entrySet()) {
@@ -66,178 +66,188 @@ public final class AuditSpool implements Audit, AutoCloseable {
                 NotedDeed found = NotedDeed.parse(left.getValue());
 
                 // If the folder was copied from another node, that node submits its own events.
-                if (found.node().equals(node)) {
+                if (found.node().equals(nodeId)) {
                     NotedDeed noted =
-                            found.run().equals(DRAFT) ? numbered(found, found.deed()) : found;
-                    waiting.put(key(noted), noted);
+                            found.run().equals(DRAFT_PREFIX)
+                                    ? withNextSerial(found, found.deed())
+                                    : found;
+                    pending.put(key(noted), noted);
                 }
             } catch (FormatException e) {
                 damaged++;
             }
         }
         Map<String, String> lines = new LinkedHashMap<>();
-        waiting.forEach((key, noted) -> lines.put(key, noted.line()));
+        pending.forEach((key, noted) -> lines.put(key, noted.line()));
         this.file = new WriteBehindMapFile(path, lines);
         if (damaged > 0) {
-            note(lost(damaged + " lines of " + path + " could not be read"), Origin.NONE);
+            note(lossEvent(damaged + " lines of " + path + " could not be read"), Origin.NONE);
         }
     }
 
     @Override
-    public void note(Deed deed, Origin origin) {
-        add(now(deed, origin), deed);
-        await();
+    public void note(Deed event, Origin origin) {
+        add(timestamped(event, origin), event);
+        awaitWritten();
     }
 
     /** Persists a draft for a call that is starting. */
-    synchronized Draft begin(Deed deed, Origin origin) {
+    synchronized Draft begin(Deed event, Origin origin) {
         Draft draft =
                 new Draft(
-                        DRAFT + drafts++,
-                        now(
-                                deed.ended(
+                        DRAFT_PREFIX + draftCount++,
+                        timestamped(
+                                event.ended(
                                         Deed.Result.UNKNOWN,
-                                        "node " + node + " ended before it had answered"),
+                                        "node " + nodeId + " ended before it had answered"),
                                 origin));
         file.put(draft.key(), draft.noted().line());
         return draft;
     }
 
     /** Replaces a finished call's draft with its final events. */
-    synchronized void end(Draft draft, List<Deed> deeds) {
-        deeds.forEach(deed -> add(draft.noted(), deed));
+    synchronized void end(Draft draft, List<Deed> events) {
+        events.forEach(event -> add(draft.noted(), event));
         file.remove(draft.key());
     }
 
     /** Waits briefly for queued events to reach the disk. */
-    void await() {
-        file.await(PATIENCE);
+    void awaitWritten() {
+        file.awaitWritten(WRITE_TIMEOUT);
     }
 
-    private NotedDeed now(Deed deed, Origin origin) {
+    private NotedDeed timestamped(Deed event, Origin origin) {
         return new NotedDeed(
-                node,
-                DRAFT,
+                nodeId,
+                DRAFT_PREFIX,
                 1,
                 clock.instant().truncatedTo(ChronoUnit.MILLIS),
                 origin.address(),
                 origin.said(),
                 1,
-                deed);
+                event);
     }
 
-    private NotedDeed numbered(NotedDeed like, Deed deed) {
+    private NotedDeed withNextSerial(NotedDeed template, Deed event) {
         return new NotedDeed(
-                node, run, ++serial, like.time(), like.from(), like.said(), like.times(), deed);
+                nodeId,
+                runId,
+                ++serial,
+                template.time(),
+                template.from(),
+                template.said(),
+                template.times(),
+                event);
     }
 
     private static String key(NotedDeed noted) {
         return noted.run() + "-" + noted.serial();
     }
 
-    private Deed lost(String why) {
-        return new Deed("node " + node, "keep audit log", "", Deed.Result.FAILED, why);
+    private Deed lossEvent(String why) {
+        return new Deed("node " + nodeId, "keep audit log", "", Deed.Result.FAILED, why);
     }
 
-    private synchronized void add(NotedDeed like, Deed deed) {
-        endSums();
-        boolean refused = deed.result() == Deed.Result.REFUSED;
-        if (waiting.size() >= (refused ? MOST / 2 : MOST)) {
-            Deed lost = lost("a deed was not kept: too many waited to enter");
-            sum(new RefusalAggregator.Sum(lost.who(), lost.action(), Origin.NONE), lost);
+    private synchronized void add(NotedDeed template, Deed event) {
+        closeWindowIfDue();
+        boolean refused = event.result() == Deed.Result.REFUSED;
+        if (pending.size() >= (refused ? MAX_PENDING / 2 : MAX_PENDING)) {
+            Deed lost = lossEvent("a deed was not kept: too many waited to enter");
+            aggregate(new RefusalAggregator.Sum(lost.who(), lost.action(), Origin.NONE), lost);
             return;
         }
         Optional<RefusalAggregator.Sum> sum =
                 refused
-                        ? flood.count(deed, new Origin(like.from(), like.said()))
+                        ? aggregator.count(event, new Origin(template.from(), template.said()))
                         : Optional.empty();
         if (sum.isEmpty()) {
-            keep(numbered(like, deed));
+            enqueue(withNextSerial(template, event));
             return;
         }
-        sum(
+        aggregate(
                 sum.get(),
                 new Deed(
                         sum.get().who(),
-                        deed.action(),
-                        deed.subject(),
-                        deed.result(),
+                        event.action(),
+                        event.subject(),
+                        event.result(),
                         "the last at "
-                                + like.time().truncatedTo(ChronoUnit.SECONDS)
+                                + template.time().truncatedTo(ChronoUnit.SECONDS)
                                 + ", by "
-                                + deed.who()
+                                + event.who()
                                 + " from "
-                                + like.from()
+                                + template.from()
                                 + ": "
-                                + deed.detail()));
+                                + event.detail()));
     }
 
-    private void keep(NotedDeed noted) {
-        waiting.put(key(noted), noted);
+    private void enqueue(NotedDeed noted) {
+        pending.put(key(noted), noted);
         file.put(key(noted), noted.line());
-        wake.run();
+        onNewEvent.run();
     }
 
-    private void sum(RefusalAggregator.Sum sum, Deed deed) {
-        Draft old = sums.get(sum);
+    private void aggregate(RefusalAggregator.Sum sum, Deed event) {
+        Draft old = aggregates.get(sum);
         Draft next =
                 old == null
-                        ? new Draft(DRAFT + drafts++, now(deed, sum.origin()))
+                        ? new Draft(DRAFT_PREFIX + draftCount++, timestamped(event, sum.origin()))
                         : new Draft(
                                 old.key(),
                                 new NotedDeed(
-                                        node,
-                                        DRAFT,
+                                        nodeId,
+                                        DRAFT_PREFIX,
                                         1,
                                         old.noted().time(),
                                         old.noted().from(),
                                         old.noted().said(),
                                         old.noted().times() + 1,
-                                        deed));
-        sums.put(sum, next);
+                                        event));
+        aggregates.put(sum, next);
         file.put(next.key(), next.noted().line());
     }
 
-    private void endSums() {
-        if (Duration.between(floodSince, clock.instant()).abs().compareTo(RefusalAggregator.SPAN)
+    private void closeWindowIfDue() {
+        if (Duration.between(windowStart, clock.instant()).abs().compareTo(RefusalAggregator.WINDOW)
                         < 0
-                || waiting.size() >= MOST) {
+                || pending.size() >= MAX_PENDING) {
             return;
         }
-        for (Draft sum : sums.values()) {
-            keep(numbered(sum.noted(), sum.noted().deed()));
+        for (Draft sum : aggregates.values()) {
+            enqueue(withNextSerial(sum.noted(), sum.noted().deed()));
             file.remove(sum.key());
         }
-        sums.clear();
-        flood = new RefusalAggregator();
-        floodSince = clock.instant();
+        aggregates.clear();
+        aggregator = new RefusalAggregator();
+        windowStart = clock.instant();
     }
 
     /** Returns the oldest events that are ready to be submitted. */
-    synchronized List<NotedDeed> oldest(int most) {
-        endSums();
-        return waiting.values().stream().limit(most).toList();
+    synchronized List<NotedDeed> oldest(int limit) {
+        closeWindowIfDue();
+        return pending.values().stream().limit(limit).toList();
     }
 
     /** Returns all pending events, oldest first, followed by the unfinished aggregates. */
     synchronized List<NotedDeed> all() {
-        return Stream.concat(waiting.values().stream(), sums.values().stream().map(Draft::noted))
+        return Stream.concat(
+                        pending.values().stream(), aggregates.values().stream().map(Draft::noted))
                 .toList();
     }
 
     /** Removes the events that the chain now contains. */
-    synchronized void forget(AuditChain chain) {
+    synchronized void removeCommitted(AuditChain chain) {
         for (NotedDeed noted :
-                waiting.values().stream().takeWhile(n -> chain.has(n, false)).toList()) {
-            waiting.remove(key(noted));
+                pending.values().stream().takeWhile(n -> chain.has(n, false)).toList()) {
+            pending.remove(key(noted));
             file.remove(key(noted));
         }
     }
 
     /** Returns why events may be lost, or an empty string. */
     synchronized String problem() {
-        return waiting.size() >= MOST / 2
-                ? waiting.size()
+        return pending.size() >= MAX_PENDING / 2
+                ? pending.size()
                         + " audit entries are queued; further ones will soon only be counted"
                 : file.problem();
     }

@@ -13,31 +13,34 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Audits each attempt to join with a token, and whether the token was valid. */
-public record AuditedJoinHandler(JoinHandler inner, Audit audit, Supplier<ClusterState> record)
+public record AuditedJoinHandler(
+        JoinHandler delegate, Audit audit, Supplier<ClusterState> clusterState)
         implements JoinHandler {
     @Override
     public Optional<String> script(UUID invitation) {
-        return inner.script(invitation);
+        return delegate.script(invitation);
     }
 
     @Override
     public Json claim(JoinRequest request, String from) {
         String name =
-                record.get()
+                clusterState
+                        .get()
                         .resource(request.invitation())
                         .map(r -> r.resource().name())
                         .orElse("");
         Deed deed = new Deed("(newcomer)", "use invitation", name, Deed.Result.DONE, "");
         Origin origin = new Origin(from, "");
         try {
-            Json answer = inner.claim(request, from);
+            Json answer = delegate.claim(request, from);
             audit.note(deed, origin);
             return answer;
         } catch (ApiException e) {
             if (e.kind()
                     != ApiException.Kind
-                            .UNAVAILABLE) { // a joining machine tries each node until it finds the leader
-                audit.note(AuditDescriptions.thrown(deed, e), origin);
+                            .UNAVAILABLE) { // a joining machine tries each node until it finds the
+                // leader
+                audit.note(AuditDescriptions.withFailure(deed, e), origin);
             }
             throw e;
         }
@@ -45,6 +48,6 @@ public record AuditedJoinHandler(JoinHandler inner, Audit audit, Supplier<Cluste
 
     @Override
     public Json done(JoinRequest request) {
-        return inner.done(request);
+        return delegate.done(request);
     }
 }

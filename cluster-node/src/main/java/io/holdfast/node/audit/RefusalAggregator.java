@@ -12,15 +12,15 @@ import java.util.Optional;
  * wrong passwords cannot hide a refused deletion. Pure; not thread-safe.
  */
 final class RefusalAggregator {
-    static final Duration SPAN = Duration.ofMinutes(5);
+    static final Duration WINDOW = Duration.ofMinutes(5);
 
     /** Refusals per user and address that get an entry of their own. */
-    static final int EACH = 5;
+    static final int MAX_ENTRIES_PER_SENDER = 5;
 
     /** Distinct pairs of user and address that are tracked per action. */
-    static final int SENDERS = 10;
+    static final int MAX_SENDERS = 10;
 
-    private final Map<String, Map<Sum, Integer>> byAction = new HashMap<>();
+    private final Map<String, Map<Sum, Integer>> countsByAction = new HashMap<>();
 
     /** The key under which refusals are aggregated. */
     record Sum(String who, String action, Origin origin) {}
@@ -31,12 +31,13 @@ final class RefusalAggregator {
      * @return the aggregate to add it to, or empty if it gets its own entry
      */
     Optional<Sum> count(Deed deed, Origin origin) {
-        Map<Sum, Integer> senders = byAction.computeIfAbsent(deed.action(), _ -> new HashMap<>());
+        Map<Sum, Integer> senders =
+                countsByAction.computeIfAbsent(deed.action(), _ -> new HashMap<>());
         Sum sender = new Sum(deed.who(), deed.action(), origin);
-        if (!senders.containsKey(sender) && senders.size() >= SENDERS) {
+        if (!senders.containsKey(sender) && senders.size() >= MAX_SENDERS) {
             return Optional.of(new Sum("(several)", deed.action(), Origin.NONE));
         }
-        return senders.merge(sender, 1, Integer::sum) > EACH
+        return senders.merge(sender, 1, Integer::sum) > MAX_ENTRIES_PER_SENDER
                 ? Optional.of(sender)
                 : Optional.empty();
     }

@@ -22,36 +22,36 @@ final class WriteBehindMapFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBehindMapFile.class);
 
     /** Written data survives a process crash immediately, and a power loss after this interval. */
-    private static final Duration SYNC = Duration.ofMillis(200);
+    private static final Duration SYNC_INTERVAL = Duration.ofMillis(200);
 
-    private static final Duration RETRY = Duration.ofSeconds(2);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
 
     /** The file is compacted when it exceeds twice the live lines by this many. */
-    private static final int SLACK = 2_000;
+    private static final int COMPACTION_SLACK_LINES = 2_000;
 
     private final Path file;
     private final Map<String, String> lines;
     private final StringBuilder unwritten = new StringBuilder();
     private final Thread writer =
             Thread.ofPlatform().daemon().name("audit-spool").unstarted(this::run);
-    private long changes = 1;
-    private long written;
-    private long inFile;
-    private boolean anew = true;
+    private long changeCount = 1;
+    private long writtenCount;
+    private long linesInFile;
+    private boolean needsRewrite = true;
     private boolean closed;
     private String problem = "";
 
     /** Replaces the file's contents with the given entries. */
-    WriteBehindMapFile(Path file, Map<String, String> first) {
+    WriteBehindMapFile(Path file, Map<String, String> initial) {
         this.file = file;
-        this.lines = new LinkedHashMap<>(first);
+        this.lines = new LinkedHashMap<>(initial);
         writer.start();
     }
 
     /** Reads the entries in insertion order, ignoring an incomplete last line. */
     static Map<String, String> read(Path file) throws IOException {
         Map<String, String> found = new LinkedHashMap<>();
-        for (String line : AuditArchive.lines(file, 128 << 20)) {
+        for (String line : AuditArchive.readLines(file, 128 << 20)) {
             String[] parts = line.split(" ", 2);
             if (parts.length == 2 && parts[1].isEmpty()) {
                 found.remove(parts[0]);
@@ -64,29 +64,29 @@ final class WriteBehindMapFile implements AutoCloseable {
 
     synchronized void put(String key, String line) {
         lines.put(key, line);
-        changed(key, line);
+        recordChange(key, line);
     }
 
     synchronized void remove(String key) {
         lines.remove(key);
-        changed(key, "");
+        recordChange(key, "");
     }
 
-    private void changed(String key, String line) {
-        anew |= ++inFile > 2L * lines.size() + SLACK;
-        if (!anew) {
+    private void recordChange(String key, String line) {
+        needsRewrite |= ++linesInFile > 2L * lines.size() + COMPACTION_SLACK_LINES;
+        if (!needsRewrite) {
             unwritten.append(key).append(' ').append(line).append('\n');
         }
-        changes++;
+        changeCount++;
         notifyAll();
     }
 
     /** Waits up to {@code timeout} for earlier changes to be written. Returns at once if the disk is failing. */
-    synchronized void await(Duration patience) {
-        long wanted = changes;
-        long end = System.nanoTime() + patience.toNanos();
+    synchronized void awaitWritten(Duration timeout) {
+        long wanted = changeCount;
+        long end = System.nanoTime() + timeout.toNanos();
         try {
-            while (written < wanted
+            while (writtenCount < wanted
                     && problem.isEmpty()
                     && !closed
                     && end - System.nanoTime() > 0) {
@@ -104,20 +104,20 @@ final class WriteBehindMapFile implements AutoCloseable {
 
     private void run() {
         try {
-            while (hasWork(Long.MAX_VALUE)) {
+            while (awaitWork(Long.MAX_VALUE)) {
                 try {
-                    long due = System.nanoTime() + SYNC.toNanos();
+                    long due = System.nanoTime() + SYNC_INTERVAL.toNanos();
                     do {
                         write();
-                    } while (due - System.nanoTime() > 0 && hasWork(due - System.nanoTime()));
+                    } while (due - System.nanoTime() > 0 && awaitWork(due - System.nanoTime()));
                     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                         channel.force(false);
                     }
                 } catch (IOException e) {
-                    if (!goesOnAfter(e)) {
+                    if (!shouldRetryAfter(e)) {
                         return;
                     }
-                    Thread.sleep(RETRY);
+                    Thread.sleep(RETRY_DELAY);
                 }
             }
         } catch (InterruptedException e) {
@@ -125,52 +125,52 @@ final class WriteBehindMapFile implements AutoCloseable {
         }
     }
 
-    private synchronized boolean hasWork(long withinNanos) throws InterruptedException {
+    private synchronized boolean awaitWork(long withinNanos) throws InterruptedException {
         long began = System.nanoTime();
-        while (written == changes && !closed && System.nanoTime() - began < withinNanos) {
+        while (writtenCount == changeCount && !closed && System.nanoTime() - began < withinNanos) {
             TimeUnit.NANOSECONDS.timedWait(this, withinNanos - (System.nanoTime() - began));
         }
-        return written < changes;
+        return writtenCount < changeCount;
     }
 
     private void write() throws IOException {
-        boolean whole;
+        boolean rewrite;
         long upTo;
         byte[] bytes;
         synchronized (this) {
-            whole = anew;
-            if (whole) {
+            rewrite = needsRewrite;
+            if (rewrite) {
                 unwritten.setLength(0);
                 lines.forEach(
                         (key, line) -> unwritten.append(key).append(' ').append(line).append('\n'));
-                inFile = lines.size();
+                linesInFile = lines.size();
             }
             bytes = unwritten.toString().getBytes(StandardCharsets.UTF_8);
             unwritten.setLength(0);
             unwritten.trimToSize();
-            anew = false;
-            upTo = changes;
+            needsRewrite = false;
+            upTo = changeCount;
         }
-        if (whole) {
+        if (rewrite) {
             Files.createDirectories(file.resolveSibling(""));
             DurableFile.writePrivate(file, bytes);
         } else {
             Files.write(file, bytes, StandardOpenOption.APPEND);
         }
         synchronized (this) {
-            written = upTo;
+            writtenCount = upTo;
             problem = "";
             notifyAll();
         }
     }
 
-    private synchronized boolean goesOnAfter(IOException e) {
+    private synchronized boolean shouldRetryAfter(IOException e) {
         if (problem.isEmpty()) {
             LOG.error("Cannot write {}; entries are queued in memory: {}", file, e.toString());
         }
         problem = e.toString();
-        anew = true;
-        changes++;
+        needsRewrite = true;
+        changeCount++;
         notifyAll();
         return !closed;
     }

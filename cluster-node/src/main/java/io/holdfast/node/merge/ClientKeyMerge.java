@@ -21,7 +21,7 @@ import java.util.UUID;
 final class ClientKeyMerge {
     private ClientKeyMerge() {}
 
-    static boolean isChangedOnlyThere(ReturnedResources returned, Resource ours) {
+    static boolean isChangedOnlyByReturnedSite(ReturnedResources returned, Resource ours) {
         Optional<Resource> base = returned.base(ours.id());
         return hasSameKeys(base, ours)
                 && returned.get(ours.id()).filter(theirs -> !hasSameKeys(base, theirs)).isPresent();
@@ -45,7 +45,7 @@ final class ClientKeyMerge {
         }
         Map<String, String> optional = new TreeMap<>(ours.optional());
         optional.putAll(
-                FieldMerge.fields(
+                FieldMerge.mergeFields(
                         base.map(ClientKeyMerge::agentKeys).orElse(Map.of()),
                         agentKeys(ours),
                         agentKeys(theirs)));
@@ -84,7 +84,7 @@ final class ClientKeyMerge {
     /** Returns a client with the keys of another version of it. */
     static Resource withKeysOf(Resource client, Resource source) {
         Map<String, String> optional =
-                FieldMerge.fields(keyFields(client), keyFields(source), client.optional());
+                FieldMerge.mergeFields(keyFields(client), keyFields(source), client.optional());
         return withKey(
                 FieldMerge.with(client, client.info(), optional),
                 ClientResource.of(source).domainKey());
@@ -94,7 +94,7 @@ final class ClientKeyMerge {
         return FieldMerge.withInfo(client, "domainKey", name);
     }
 
-    static String missedRotation(Resource client) {
+    static String missedRotationNote(Resource client) {
         return "Client "
                 + client.name()
                 + " has missed a rotation of keys. Finish it: holdfast key rotate";
@@ -102,17 +102,18 @@ final class ClientKeyMerge {
 
     private static Map<String, String> keyFields(Resource client) {
         Map<String, String> fields =
-                only(client, DedupDomainMoveFields.MOVE, DedupDomainMoveFields.FORMER);
+                selectFields(client, DedupDomainMoveFields.MOVE, DedupDomainMoveFields.FORMER);
         fields.putAll(agentKeys(client));
         fields.putAll(EscrowedClientSecrets.fields(client));
         return fields;
     }
 
     private static Map<String, String> agentKeys(Resource client) {
-        return only(client, AgentPublicKey.field(Site.LOCAL), AgentPublicKey.field(Site.DR));
+        return selectFields(
+                client, AgentPublicKey.field(Site.LOCAL), AgentPublicKey.field(Site.DR));
     }
 
-    private static Map<String, String> only(Resource client, String... names) {
+    private static Map<String, String> selectFields(Resource client, String... names) {
         Map<String, String> fields = new TreeMap<>(client.optional());
         fields.keySet().retainAll(List.of(names));
         return fields;

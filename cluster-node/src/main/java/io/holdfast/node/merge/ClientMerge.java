@@ -28,14 +28,14 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                     if (merged.equals(ours)) {
                         return;
                     }
-                    if (ClientKeyMerge.isChangedOnlyThere(returned, ours)) {
+                    if (ClientKeyMerge.isChangedOnlyByReturnedSite(returned, ours)) {
                         // One shared note, because a rotation changes every client.
                         plan.add(
-                                plan.write(merged),
+                                plan.putCommand(merged),
                                 "Took over the clients' keys that only that site had changed.");
                     } else {
                         plan.add(
-                                plan.write(merged),
+                                plan.putCommand(merged),
                                 "Both sites changed the keys of client %s. Its agents need all of them: holdfast client enrol %s"
                                         .formatted(ours.name(), ours.name()));
                     }
@@ -47,13 +47,13 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
         addReferences(theirs);
         ClusterState state = plan.state();
         ClientResource client = ClientResource.of(theirs);
-        Optional<String> group = nameHere(Resource.Type.GROUP, client.group());
+        Optional<String> group = nameAtThisSite(Resource.Type.GROUP, client.group());
         Optional<Resource> usable = ClientKeyMerge.usableKey(state, returned, theirs);
         Optional<String> key =
                 usable.map(Resource::name)
-                        .or(() -> nameHere(Resource.Type.DOMAIN_KEY, client.domainKey()));
+                        .or(() -> nameAtThisSite(Resource.Type.DOMAIN_KEY, client.domainKey()));
         if (group.isEmpty() || key.isEmpty()) {
-            plan.note(
+            plan.addNote(
                     "Client %s was not added: there is no group or no key. Add one, then: holdfast reconcile apply %s"
                             .formatted(theirs.name(), theirs.id()));
             return;
@@ -80,9 +80,9 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                 && !wasRemovedHere
                 && !ClientKeyMerge.lacksKey(state, returned, theirs)) {
             if (usable.isEmpty()) {
-                plan.note(ClientKeyMerge.missedRotation(theirs));
+                plan.addNote(ClientKeyMerge.missedRotationNote(theirs));
             }
-            if (plan.add(plan.write(added), "Added client " + theirs.name() + ".")
+            if (plan.add(plan.putCommand(added), "Added client " + theirs.name() + ".")
                     instanceof CommandReply.Done) {
                 return;
             }
@@ -93,7 +93,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                                 .formatted(theirs.name(), theirs.id().toString().substring(28))
                         : theirs.name();
         plan.add(
-                plan.write(retired(added, name)),
+                plan.putCommand(retired(added, name)),
                 "Added client %s as the retired client %s. Restore its backups to another client, with the passphrase."
                         .formatted(theirs.name(), name));
     }
@@ -103,7 +103,7 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
     }
 
     static List<String> names(Resource client) {
-        return Stream.concat(ClientNames.former(client).stream(), Stream.of(client.name()))
+        return Stream.concat(ClientNames.formerNames(client).stream(), Stream.of(client.name()))
                 .toList();
     }
 
@@ -113,10 +113,10 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
 
     /** Whether a merge has added this client only for restores. */
     static boolean isOnlyForRestores(Resource client) {
-        return noAddress(client).equals(client.info().get("address"));
+        return placeholderAddress(client).equals(client.info().get("address"));
     }
 
-    private static String noAddress(Resource client) {
+    private static String placeholderAddress(Resource client) {
         return "returned-" + client.id() + ".invalid:1";
     }
 
@@ -124,10 +124,10 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
     private static Resource retired(Resource client, String name) {
         Map<String, String> info = new TreeMap<>(client.info());
         info.put("retired", "true");
-        info.put("address", noAddress(client));
+        info.put("address", placeholderAddress(client));
         info.remove("drAddress");
         Map<String, String> optional = new TreeMap<>(client.optional());
-        optional.remove(ClientNames.FORMER);
+        optional.remove(ClientNames.FORMER_NAMES_KEY);
         return new Resource(
                 client.id(),
                 client.domain(),
@@ -151,14 +151,14 @@ record ClientMerge(MergePlan plan, ReturnedResources returned) {
                                 .ifPresent(needed -> {
                                     addReferences(needed);
                                     plan.add(
-                                            plan.write(needed),
+                                            plan.putCommand(needed),
                                             "Added %s %s, which %s needs."
                                                     .formatted(type.word(), name, resource.name()));
                                 }));
     }
 
     /** Returns this site's name for the resource. Falls back to a resource with the same name, then to any of that type. */
-    private Optional<String> nameHere(Resource.Type type, String name) {
+    private Optional<String> nameAtThisSite(Resource.Type type, String name) {
         ClusterState state = plan.state();
         return returned.named(type, name)
                 .flatMap(theirs -> state.resource(theirs.id()))

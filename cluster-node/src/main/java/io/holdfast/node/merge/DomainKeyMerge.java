@@ -50,7 +50,7 @@ record DomainKeyMerge(
     }
 
     /** Whether this site's passphrases open a key of the returned site. */
-    static boolean opens(ClusterState state, ReturnedResources returned, Resource key) {
+    static boolean canUnlock(ClusterState state, ReturnedResources returned, Resource key) {
         Optional<Keyring> own =
                 state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
                         .flatMap(r -> keyring(r.resource()));
@@ -69,7 +69,7 @@ record DomainKeyMerge(
                 returned.changed(Resource.Type.DOMAIN_KEY).stream()
                         .filter(returned::isNewDomain)
                         .toList();
-        if (added.stream().anyMatch(key -> !opens(plan.state(), returned, key))) {
+        if (added.stream().anyMatch(key -> !canUnlock(plan.state(), returned, key))) {
             plan.allOrNone(this::adoptKeyring);
         }
         Stream.concat(
@@ -80,13 +80,13 @@ record DomainKeyMerge(
     }
 
     private void add(Resource key) {
-        if (counterpart(plan.state(), key).isPresent() || !opens(plan.state(), returned, key)) {
+        if (counterpart(plan.state(), key).isPresent() || !canUnlock(plan.state(), returned, key)) {
             return;
         }
         Resource copy = ReturnedDomainKeys.copy(key, keys(plan.state()));
         boolean fitsAsItIs =
                 copy.id().equals(key.id()) && copy.name().equals(key.name()) && isAllowed(key);
-        plan.add(plan.write(fitsAsItIs ? key : copy), "Added key " + copy.name() + ".");
+        plan.add(plan.putCommand(fitsAsItIs ? key : copy), "Added key " + copy.name() + ".");
     }
 
     /** Repeats the returned site's change of master secret, unless this site has changed the same keys. */
@@ -103,7 +103,7 @@ record DomainKeyMerge(
         if (replacing.isEmpty() || keyring(replacing.getLast()).isEmpty()) {
             return false;
         }
-        plan.note(
+        plan.addNote(
                 "Took over that site's keys. Its passphrases apply now, in place of this site's.");
         return replacing.stream().allMatch(this::replace);
     }
@@ -133,7 +133,8 @@ record DomainKeyMerge(
                 plan.state().resources(Resource.Type.CLIENT).stream()
                         .filter(client -> client.asClient().domainKey().equals(key.name()))
                         .map(VersionedResource::resource)
-                        .filter(client -> !ClientKeyMerge.isChangedOnlyThere(returned, client))
+                        .filter(client ->
+                                !ClientKeyMerge.isChangedOnlyByReturnedSite(returned, client))
                         .toList();
         if (plan.resource(copy.id()).isEmpty()
                 && !put(staying.isEmpty() ? copy : FieldMerge.with(copy, copy.info(), Map.of()))) {
@@ -141,14 +142,14 @@ record DomainKeyMerge(
         }
         for (Resource client : staying) {
             plan.add(
-                    plan.write(ClientKeyMerge.withKey(client, copy.name())),
-                    ClientKeyMerge.missedRotation(client));
+                    plan.putCommand(ClientKeyMerge.withKey(client, copy.name())),
+                    ClientKeyMerge.missedRotationNote(client));
         }
         return true;
     }
 
     private boolean put(Resource key) {
-        return isAllowed(key) && plan.add(plan.write(key)) instanceof CommandReply.Done;
+        return isAllowed(key) && plan.add(plan.putCommand(key)) instanceof CommandReply.Done;
     }
 
     private boolean isAllowed(Resource key) {

@@ -10,7 +10,7 @@ import java.util.function.Function;
 /** The three-way merge of a resource, field by field. Pure. */
 final class FieldMerge {
     /** The fields of other types are signed, sealed or valid only together. */
-    private static final Set<Resource.Type> TYPES =
+    private static final Set<Resource.Type> MERGEABLE_TYPES =
             Set.of(
                     Resource.Type.CLIENT,
                     Resource.Type.GROUP,
@@ -25,31 +25,31 @@ final class FieldMerge {
 
     /** Returns {@code ours} with each field that {@code theirs} has changed since {@code base}. */
     static Resource of(Optional<Resource> base, Resource theirs, Resource ours) {
-        if (!TYPES.contains(theirs.type())) {
+        if (!MERGEABLE_TYPES.contains(theirs.type())) {
             return theirs;
         }
         return new Resource(
                 ours.id(),
-                column(Resource::domain, base, theirs, ours),
-                column(Resource::category, base, theirs, ours),
-                column(Resource::name, base, theirs, ours),
+                mergeColumn(Resource::domain, base, theirs, ours),
+                mergeColumn(Resource::category, base, theirs, ours),
+                mergeColumn(Resource::name, base, theirs, ours),
                 ours.type(),
-                fields(base.map(Resource::info).orElse(Map.of()), theirs.info(), ours.info()),
-                column(Resource::catalog, base, theirs, ours),
-                fields(
+                mergeFields(base.map(Resource::info).orElse(Map.of()), theirs.info(), ours.info()),
+                mergeColumn(Resource::catalog, base, theirs, ours),
+                mergeFields(
                         base.map(Resource::optional).orElse(Map.of()),
                         theirs.optional(),
                         ours.optional()));
     }
 
-    private static <T> T column(
+    private static <T> T mergeColumn(
             Function<Resource, T> column, Optional<Resource> base, Resource theirs, Resource ours) {
         return column.apply(
                 base.map(column).equals(Optional.of(column.apply(theirs))) ? ours : theirs);
     }
 
     /** Returns {@code target} with the differences between {@code base} and {@code changed}. */
-    static Map<String, String> fields(
+    static Map<String, String> mergeFields(
             Map<String, String> base, Map<String, String> changed, Map<String, String> target) {
         Map<String, String> merged = new TreeMap<>(target);
         base.keySet().stream().filter(key -> !changed.containsKey(key)).forEach(merged::remove);

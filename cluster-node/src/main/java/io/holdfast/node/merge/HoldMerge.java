@@ -67,7 +67,7 @@ final class HoldMerge {
             if (ours.ending(hold.id()).isEmpty()
                     && (released.contains(hold.id().toString())
                             || theirs.ending(hold.id()).isPresent())) {
-                plan.note(
+                plan.addNote(
                         "Kept %s, which that site had released. To release it: holdfast hold release %s"
                                 .formatted(describe(hold, theirs), hold.id()));
             }
@@ -81,7 +81,7 @@ final class HoldMerge {
                                 hold.id(), hold.piece(), hold.client(), hold.who(), hold.reason()),
                         "Added " + described + ".");
         if (reply instanceof CommandReply.Refused refused) {
-            plan.note(
+            plan.addNote(
                     "NOT IN FORCE: " + described + ". " + refused.message() + " " + refused.next());
         }
     }

@@ -74,7 +74,7 @@ final class MarkMerge {
                                         entry.mark() != BackupMark.GOOD && added.contains(entry));
                 if (inherited.isPresent()
                         && merged.isCleanAt(time)
-                        && merged.on(row.piece()).isEmpty()) {
+                        && merged.directMark(row.piece()).isEmpty()) {
                     merged = with(merged, inherited.get(), row.piece(), time);
                 }
             }
@@ -83,9 +83,9 @@ final class MarkMerge {
     }
 
     private static BackupMarks with(
-            BackupMarks marks, BackupMarks.MarkedBackup like, UUID piece, long timeMicros) {
-        return like.mark() == BackupMark.SUSPECT
-                ? marks.withSuspect(piece, timeMicros, like.reason())
-                : marks.withJudgement(piece, timeMicros, like.mark() == BackupMark.GOOD);
+            BackupMarks marks, BackupMarks.MarkedBackup template, UUID piece, long timeMicros) {
+        return template.mark() == BackupMark.SUSPECT
+                ? marks.withSuspect(piece, timeMicros, template.reason())
+                : marks.withJudgement(piece, timeMicros, template.mark() == BackupMark.GOOD);
     }
 }

@@ -19,24 +19,25 @@ import java.util.function.BooleanSupplier;
 
 /** The writes of a merge. Each is tried on a copy of the cluster state, which later steps read. Not thread-safe. */
 final class MergePlan {
-    private static final String WHO = "return";
+    private static final String AUDIT_ACTOR = "return";
 
     private final UUID lineage;
     private final List<StateCommand> commands = new ArrayList<>();
-    private final Set<String> noted;
+    private final Set<String> existingNotes;
     private ClusterState state;
 
     /** @param lineage the lineage of the returned site */
     MergePlan(ClusterState state, UUID lineage) {
         this.state = state;
         this.lineage = lineage;
-        this.noted = new HashSet<>(notes(state, lineage));
+        this.existingNotes = new HashSet<>(notes(state, lineage));
     }
 
     /** Returns the notes of a lineage's merge, as far as the cluster state still has them. */
     static List<String> notes(ClusterState state, UUID lineage) {
         return state.audit().stream()
-                .filter(note -> note.who().equals(WHO) && note.subject().equals(lineage.toString()))
+                .filter(note ->
+                        note.who().equals(AUDIT_ACTOR) && note.subject().equals(lineage.toString()))
                 .map(AuditRecord::what)
                 .toList();
     }
@@ -69,14 +70,14 @@ final class MergePlan {
     /** Adds a write after its note, so that an interrupted merge leaves no write unexplained. */
     CommandReply add(StateCommand command, String note) {
         CommandReply reply = add(command);
-        if (reply instanceof CommandReply.Done && note(note)) {
+        if (reply instanceof CommandReply.Done && addNote(note)) {
             Collections.swap(commands, commands.size() - 2, commands.size() - 1);
         }
         return reply;
     }
 
     /** Returns a write that is refused if somebody else changes the resource first. */
-    StateCommand write(Resource resource) {
+    StateCommand putCommand(Resource resource) {
         return new StateCommand.PutResource(
                 resource,
                 state.resource(resource.id())
@@ -85,9 +86,9 @@ final class MergePlan {
     }
 
     /** Adds a sentence for the report. Returns false if the report has it already. */
-    boolean note(String text) {
-        return noted.add(text)
-                && commands.add(new StateCommand.AuditNote(WHO, text, lineage.toString()));
+    boolean addNote(String text) {
+        return existingNotes.add(text)
+                && commands.add(new StateCommand.AuditNote(AUDIT_ACTOR, text, lineage.toString()));
     }
 
     /** Keeps the writes of {@code steps} only if it returns true. */

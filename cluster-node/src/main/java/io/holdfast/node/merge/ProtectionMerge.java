@@ -79,14 +79,14 @@ final class ProtectionMerge {
         Resource locked = FieldMerge.withInfo(ours.get(), PolicyResource.LOCK, lock);
         try {
             plan.add(
-                    plan.write(locked),
+                    plan.putCommand(locked),
                     "Locked policy "
                             + locked.name()
                             + " "
                             + PolicyResource.of(locked).lockText()
                             + ".");
         } catch (FormatException e) {
-            plan.note(
+            plan.addNote(
                     "NOT IN FORCE: the lock %s of policy %s, which does not fit its retention here. Change that, then: holdfast reconcile apply %s"
                             .formatted(lock, locked.name(), locked.id()));
         }

@@ -38,11 +38,11 @@ public final class ReconcileReport {
      */
     public static ReconcileView view(
             ClusterState state,
-            StateCommand.EpochChange forced,
+            StateCommand.EpochChange failover,
             String stage,
-            Predicate<JobRecord> shown,
+            Predicate<JobRecord> isProtected,
             ShipStatus.CatchUp catchUp) {
-        Optional<DivergenceReport> report = ReturnedSiteViews.report(state, forced);
+        Optional<DivergenceReport> report = ReturnedSiteViews.report(state, failover);
         List<UUID> aborted =
                 state.lossLedger().stream()
                         .map(e -> e.job())
@@ -58,13 +58,14 @@ public final class ReconcileReport {
                         .toList();
         return new ReconcileView(
                 stage,
-                forced.epoch().site().peer().word(),
-                forced.parentLineage().orElse(null),
-                forced.forkIndex(),
+                failover.epoch().site().peer().word(),
+                failover.parentLineage().orElse(null),
+                failover.forkIndex(),
                 report.map(r -> List.copyOf(r.members())).orElse(List.of()),
                 state.jobs().stream()
                         .filter(JobRecord::recovered)
-                        .flatMap(j -> j.row().stream().map(row -> merged(j, row, shown.test(j))))
+                        .flatMap(j ->
+                                j.row().stream().map(row -> merged(j, row, isProtected.test(j))))
                         .toList(),
                 Stream.concat(aborted.stream(), unseen.stream()).toList(),
                 state.reports().stream()
@@ -94,11 +95,12 @@ public final class ReconcileReport {
                 Stream.concat(
                                 report.stream()
                                         .flatMap(r -> MergePlan.notes(state, r.lineage()).stream()),
-                                LateBackup.all(state).map(LateBackup::sentence))
+                                LateBackup.all(state).map(LateBackup::warning))
                         .toList());
     }
 
-    private static ReconcileView.Merged merged(JobRecord job, CatalogRecord row, boolean shown) {
+    private static ReconcileView.Merged merged(
+            JobRecord job, CatalogRecord row, boolean isProtected) {
         return new ReconcileView.Merged(
                 row.piece(),
                 job.id(),
@@ -107,7 +109,7 @@ public final class ReconcileReport {
                 row.dataPiece(),
                 Moment.of(row.backupTimeMicros()),
                 row.sizeBytes(),
-                shown ? Protection.DR_PROTECTED : Protection.UNPROTECTED);
+                isProtected ? Protection.DR_PROTECTED : Protection.UNPROTECTED);
     }
 
     private static Stream<ReconcileView.Setting> settings(
@@ -144,13 +146,13 @@ public final class ReconcileReport {
             Optional<Resource> ours,
             DivergenceDetector.Kind kind,
             boolean needsPassphrase) {
-        String there = change(item.base(), item.theirs()) + " there";
+        String there = describeChange(item.base(), item.theirs()) + " there";
         String times = item.changes().size() > 1 ? " (" + item.changes().size() + " writes)" : "";
         if (needsPassphrase) {
             return there
                     + times
                     + "; backups with its key stay unprotected until: "
-                    + ReturnedChange.ADD_KEYS;
+                    + ReturnedChange.ADD_KEYS_COMMAND;
         }
         String here =
                 switch (kind) {
@@ -165,12 +167,12 @@ public final class ReconcileReport {
                                     ? "another resource has its name here"
                                     : ours.equals(item.base())
                                             ? "not changed here"
-                                            : change(item.base(), ours) + " here too";
+                                            : describeChange(item.base(), ours) + " here too";
                 };
         return there + times + "; " + here;
     }
 
-    private static String change(Optional<Resource> from, Optional<Resource> to) {
+    private static String describeChange(Optional<Resource> from, Optional<Resource> to) {
         if (from.equals(to)) {
             return "changed and changed back";
         }

@@ -31,11 +31,11 @@ import java.util.function.Supplier;
 public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
     private final Supplier<ClusterState> state;
     private final Consumer<StateCommand> writer;
-    private final MemberStates members;
+    private final MemberStates memberStates;
     private final Predicate<DomainKeyResource> isSigned;
 
     /** Logs already merged. A long merge outlasts the member's call, so its retry must return quickly. */
-    private final Set<LogEnd> merged = new HashSet<>();
+    private final Set<LogEnd> mergedLogs = new HashSet<>();
 
     /** Reads a returned member's cluster state. */
     public interface MemberStates {
@@ -51,16 +51,16 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
     public ReturnMerger(
             Supplier<ClusterState> state,
             Consumer<StateCommand> writer,
-            MemberStates members,
+            MemberStates memberStates,
             Predicate<DomainKeyResource> isSigned) {
         this.state = state;
         this.writer = writer;
-        this.members = members;
+        this.memberStates = memberStates;
         this.isSigned = isSigned;
     }
 
     /** Reads the states from the members by RPC, outside the deadline of the call being served. */
-    public static MemberStates through(PeerMonitor peers, Supplier<Mbr> mbr) {
+    public static MemberStates remoteStates(PeerMonitor peerMonitor, Supplier<Mbr> mbr) {
         return (member, lineage, epoch) -> {
             NodeAddress node =
                     mbr.get()
@@ -68,7 +68,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
                             .orElseThrow(() -> new IOException("The MBR lists no node " + member));
             Context served = Context.ROOT.attach();
             try {
-                return peers.client(node).readTail(lineage, epoch).materialize();
+                return peerMonitor.client(node).readTail(lineage, epoch).materialize();
             } finally {
                 Context.ROOT.detach(served);
             }
@@ -82,11 +82,11 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
         if (accepted.reply() instanceof CommandReply.Refused refused) {
             throw new SubmitException.Unavailable(refused.message() + " " + refused.next(), null);
         }
-        before.reports().forEach(report -> merged.add(LogEnd.of(end.epoch(), report)));
+        before.reports().forEach(report -> mergedLogs.add(LogEnd.of(end.epoch(), report)));
         for (DivergenceReport report : accepted.state().reports()) {
             LogEnd logEnd = LogEnd.of(end.epoch(), report);
-            if (!merged.contains(logEnd)) {
-                ClusterState theirs = members.read(member, report.lineage(), end.epoch());
+            if (!mergedLogs.contains(logEnd)) {
+                ClusterState theirs = memberStates.read(member, report.lineage(), end.epoch());
                 try {
                     ProtectionMerge.plan(state.get(), theirs, report, isSigned).forEach(writer);
                 } catch (ApiException e) {
@@ -97,7 +97,7 @@ public final class ReturnMerger implements NodeSiteRpcHandler.ReportGate {
                                     + e.next(),
                             e);
                 }
-                merged.add(logEnd);
+                mergedLogs.add(logEnd);
             }
         }
     }

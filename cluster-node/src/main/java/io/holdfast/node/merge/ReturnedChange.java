@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /** One item of a returned site's report, and what {@code reconcile apply} makes of it. Immutable. */
 public final class ReturnedChange {
-    static final String ADD_KEYS = "holdfast reconcile keys";
+    static final String ADD_KEYS_COMMAND = "holdfast reconcile keys";
 
     final ClusterState state;
     final DivergentResource item;
@@ -75,7 +75,7 @@ public final class ReturnedChange {
                 .anyMatch(key ->
                         key.type() == Resource.Type.DOMAIN_KEY
                                 && DomainKeyMerge.counterpart(state, key).isEmpty()
-                                && !DomainKeyMerge.opens(state, returned, key));
+                                && !DomainKeyMerge.canUnlock(state, returned, key));
     }
 
     /** Returns the resource after the change, or empty if it would not exist. */
@@ -121,22 +121,24 @@ public final class ReturnedChange {
             merged =
                     DedupDomainMoveFields.withPending(merged, DedupDomainMoveFields.isPending(own));
             Set<String> former = new LinkedHashSet<>(ClientMerge.names(own));
-            former.addAll(ClientNames.former(theirs));
+            former.addAll(ClientNames.formerNames(theirs));
             former.remove(merged.name());
             return former.isEmpty()
                     ? merged
-                    : merged.withOptional(ClientNames.FORMER, String.join("\n", former));
+                    : merged.withOptional(ClientNames.FORMER_NAMES_KEY, String.join("\n", former));
         }
         if (own.type() == Resource.Type.OWNER_NOTE
-                && own.name().startsWith(MachinesInService.NAME)) {
+                && own.name().startsWith(MachinesInService.NAME_PREFIX)) {
             // Without this site's confirmations, a replaced machine's backups would be the default
             // again.
             return FieldMerge.withInfo(
                     merged,
-                    MachinesInService.CHANGES,
+                    MachinesInService.CHANGES_KEY,
                     Stream.of(own, merged)
                             .flatMap(note ->
-                                    note.info().getOrDefault(MachinesInService.CHANGES, "").lines())
+                                    note.info()
+                                            .getOrDefault(MachinesInService.CHANGES_KEY, "")
+                                            .lines())
                             .distinct()
                             .collect(Collectors.joining("\n")));
         }
@@ -151,10 +153,11 @@ public final class ReturnedChange {
      *
      * @throws ApiException REFUSED if the result would be unusable
      */
-    public Optional<StateCommand> write(long oursVersion) {
+    public Optional<StateCommand> toCommand(long oursVersion) {
         if (needsPassphrase()) {
             throw refused(
-                    "this site's passphrases do not open its key", "Add it with: " + ADD_KEYS);
+                    "this site's passphrases do not open its key",
+                    "Add it with: " + ADD_KEYS_COMMAND);
         }
         Optional<Resource> result = result();
         if (result.equals(ours)) {
@@ -175,11 +178,11 @@ public final class ReturnedChange {
                         : new StateCommand.DeleteResource(item.id(), oursVersion));
     }
 
-    private ApiException refused(String why, String next) {
+    private ApiException refused(String reason, String hint) {
         Resource named = item.named().orElseThrow();
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Refused %s '%s': %s".formatted(named.type().word(), named.name(), why),
-                next);
+                "Refused %s '%s': %s".formatted(named.type().word(), named.name(), reason),
+                hint);
     }
 }

@@ -40,46 +40,46 @@ import java.util.stream.Collectors;
  * number of backups and distinct folders, not on their size. Single use.
  */
 final class CatalogRebuild {
-    private static final int BATCH = 500;
+    private static final int BATCH_SIZE = 500;
 
     private final StoreReader store;
     private final ClusterState state;
-    private final String node;
-    private final RecoveryReport findings;
+    private final String nodeId;
+    private final RecoveryReport report;
     private final List<CatalogRow> batch = new ArrayList<>();
-    private final Map<UUID, Long> proofNanos = new HashMap<>();
-    private final Set<String> unproven = new TreeSet<>();
-    private long mostNanos = Long.MAX_VALUE;
-    private long pieces;
-    private long files;
-    private long added;
-    private long passedOver;
-    private boolean whole = true;
+    private final Map<UUID, Long> verifyNanosByClient = new HashMap<>();
+    private final Set<String> unverifiedClients = new TreeSet<>();
+    private long maxNanosPerClient = Long.MAX_VALUE;
+    private long backupCount;
+    private long fileCount;
+    private long addedRows;
+    private long skippedBackups;
+    private boolean complete = true;
     private boolean pooled;
 
     /** Sees each backup that has not expired, oldest first. */
     interface Visitor {
         /** Whether the backup should get a catalog row. */
-        boolean takes(CatalogRowBuilder.Found found) throws IOException;
+        boolean accepts(CatalogRowBuilder.Found found) throws IOException;
     }
 
     /** @param nodeId the node that owns the store */
-    CatalogRebuild(StoreReader store, String node, ClusterState state, RecoveryReport findings) {
-        this.node = node;
+    CatalogRebuild(StoreReader store, String nodeId, ClusterState state, RecoveryReport report) {
+        this.nodeId = nodeId;
         this.store = store;
         this.state = state;
-        this.findings = findings;
+        this.report = report;
     }
 
     /** Limits verification time per client, which an attacker could inflate. Unverified backups get their rows, and are reported. */
-    CatalogRebuild provingEachClientFor(Duration most) {
-        mostNanos = most.toNanos();
+    CatalogRebuild withVerifyTimeout(Duration perClient) {
+        maxNanosPerClient = perClient.toNanos();
         return this;
     }
 
     /** Selects the rows for a node's database: all except those of catalogs that another host of its site serves. */
-    static Predicate<CatalogRecord> rowsOf(NodeConfig node, ClusterState state) {
-        StateQueries lookup = StateQueries.in(state);
+    static Predicate<CatalogRecord> rowFilter(NodeConfig node, ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
         // The state may be from before the node moved.
         String host =
                 state.mbr()
@@ -87,9 +87,9 @@ final class CatalogRebuild {
                         .map(NodeAddress::host)
                         .orElse(node.listen().host());
         Set<String> elsewhere =
-                lookup.catalogs().stream()
+                queries.catalogs().stream()
                         .filter(c ->
-                                lookup.at(c.address(), node.site())
+                                queries.addressAt(c.address(), node.site())
                                         .filter(at -> !at.host().equals(host))
                                         .isPresent())
                         .map(CatalogResource::name)
@@ -98,13 +98,13 @@ final class CatalogRebuild {
     }
 
     /** Adds the missing rows and leaves existing ones unchanged. An expired backup also gets a row, which its tombstone needs. */
-    void into(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
+    void rebuildInto(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor)
             throws IOException {
-        store.damage().forEach(findings::problem);
+        store.damage().forEach(report::addProblem);
         Optional<PoolResource> pool = poolOfStore();
         pooled = pool.isPresent();
         pool.ifPresent(of ->
-                findings.problem(
+                report.addProblem(
                         "This store is one of a pool of "
                                 + String.join(
                                         ", ",
@@ -113,58 +113,68 @@ final class CatalogRebuild {
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = new ArrayList<>();
         for (ChunkId id : store.pieces()) {
-            findings.progress("Listing backup " + (ids.size() + 1));
-            Optional<PieceHeader> header = header(id).filter(this::isNotEnded);
+            report.progress("Listing backup " + (ids.size() + 1));
+            Optional<PieceHeader> header = header(id).filter(this::isNotExpiredAsUnlisted);
             if (header.isPresent()) {
                 rows.preview(header.get());
                 ids.add(id);
             }
         }
         for (int i = 0; i < ids.size(); i++) {
-            findings.progress("Reading backup " + (i + 1) + " of " + ids.size());
+            report.progress("Reading backup " + (i + 1) + " of " + ids.size());
             Optional<CatalogRowBuilder.Found> found = header(ids.get(i)).map(rows::next);
             if (found.isPresent()
-                    && takes(found.get(), visitor)
+                    && accepts(found.get(), visitor)
                     && belongs.test(found.get().row().record())) {
                 add(catalog, found.get().row());
             }
         }
-        for (CatalogRow row : rows.absent()) {
+        for (CatalogRow row : rows.rowsWithoutFrames()) {
             if (state.expiry(row.piece()).isEmpty()) {
-                whole &= isRevoked(row);
-                findings.problem(named(row) + " is in the cluster state, and not in this store.");
+                complete &= isRevoked(row);
+                report.addProblem(
+                        describe(row) + " is in the cluster state, and not in this store.");
             } else if (belongs.test(row.record())) {
                 add(catalog, row);
             }
         }
         write(catalog, batch);
-        if (!unproven.isEmpty()) {
-            String clients = String.join(", ", unproven);
-            findings.say(
+        if (!unverifiedClients.isEmpty()) {
+            String clients = String.join(", ", unverifiedClients);
+            report.addResult(
                     "Not all backups of these clients were verified, since that takes long: "
                             + clients
                             + ". Once the node runs: holdfast verify",
                     Map.of("unproven", clients));
         }
-        rows.twins().ifPresent(said -> findings.say(said, Map.of("twins", said)));
-        findings.say(
+        rows.duplicatesWarning()
+                .ifPresent(message -> report.addResult(message, Map.of("twins", message)));
+        report.addResult(
                 String.format(
                                 Locale.ROOT,
                                 "The store has %,d backups of %,d files; the catalog got %,d rows.",
-                                pieces,
-                                files,
-                                added)
-                        + (passedOver == 0
+                                backupCount,
+                                fileCount,
+                                addedRows)
+                        + (skippedBackups == 0
                                 ? ""
                                 : " Skipped: "
-                                        + passedOver
+                                        + skippedBackups
                                         + " of jobs that failed or have not ended."),
-                Map.of("pieces", pieces, "files", files, "added", added, "passedOver", passedOver));
+                Map.of(
+                        "pieces",
+                        backupCount,
+                        "files",
+                        fileCount,
+                        "added",
+                        addedRows,
+                        "passedOver",
+                        skippedBackups));
     }
 
     private Optional<PoolResource> poolOfStore() {
-        return PoolQueries.of(state).stream()
-                .filter(pool -> pool.members().size() > 1 && pool.member(node).isPresent())
+        return PoolQueries.all(state).stream()
+                .filter(pool -> pool.members().size() > 1 && pool.member(nodeId).isPresent())
                 .findFirst();
     }
 
@@ -173,8 +183,8 @@ final class CatalogRebuild {
      * member of a pool may lack chunks of other backups: a revoked client's, or one whose job was evicted from the cluster
      * state, and which is therefore at the other site or not relied on.
      */
-    boolean hasAllAwaited() {
-        return whole;
+    boolean hasAllExpectedBackups() {
+        return complete;
     }
 
     private boolean isRevoked(CatalogRow row) {
@@ -185,17 +195,18 @@ final class CatalogRebuild {
         try {
             return Optional.of(PieceHeader.parse(store.read(id)));
         } catch (IOException e) {
-            findings.problem("The header " + id + " of a backup cannot be read: " + e.getMessage());
+            report.addProblem(
+                    "The header " + id + " of a backup cannot be read: " + e.getMessage());
             return Optional.empty();
         }
     }
 
     /** Checked first, so that a header expired as unlisted does not take the row of its job's real backup. */
-    private boolean isNotEnded(PieceHeader header) {
+    private boolean isNotExpiredAsUnlisted(PieceHeader header) {
         UUID unlisted = ExpiredPiece.ofUnlisted(header.id());
         if (state.ending(unlisted).isPresent()) {
-            findings.problem(
-                    named(new CatalogRow(header.record(), header.id()))
+            report.addProblem(
+                    describe(new CatalogRow(header.record(), header.id()))
                             + " was not added: it was expired because no catalog listed it. To keep it: holdfast undelete "
                             + unlisted
                             + ", and rebuild again.");
@@ -204,7 +215,7 @@ final class CatalogRebuild {
         return state.expiry(unlisted).isEmpty();
     }
 
-    private boolean takes(CatalogRowBuilder.Found found, Visitor visitor) throws IOException {
+    private boolean accepts(CatalogRowBuilder.Found found, Visitor visitor) throws IOException {
         Optional<ExpiredPiece> expiry = state.expiry(found.row().piece());
         boolean backup =
                 found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND
@@ -212,25 +223,25 @@ final class CatalogRebuild {
         if (backup && expiry.filter(ExpiredPiece::isEverywhere).isPresent()) {
             return true;
         }
-        if (!backup || !visitor.takes(found)) {
-            passedOver += WalCheckpoints.isCheckpoint(found.header()) ? 0 : 1;
+        if (!backup || !visitor.accepts(found)) {
+            skippedBackups += WalCheckpoints.isCheckpoint(found.header()) ? 0 : 1;
             return false;
         }
-        if (isGivenUp(found)) {
-            findings.say(
-                    named(found.row())
+        if (shouldSkipVerification(found)) {
+            report.addResult(
+                    describe(found.row())
                             + " was not verified: its client was revoked, and it is about to expire.",
                     Map.of());
         } else if (!pooled && lacksChunks(found)) {
-            whole &=
+            complete &=
                     found.kind() == CatalogRowBuilder.Kind.RECORDED
                             && (state.isForgotten(found.header().job()) || isRevoked(found.row()));
-            findings.problem(
-                    named(found.row())
+            report.addProblem(
+                    describe(found.row())
                             + " lacks chunks in this store. See, once the node runs: holdfast verify --heal");
         }
-        pieces++;
-        files += CatalogRowBuilder.files(found.row().record());
+        backupCount++;
+        fileCount += CatalogRowBuilder.fileCount(found.row().record());
         return true;
     }
 
@@ -238,7 +249,7 @@ final class CatalogRebuild {
      * Skips the expiring backups of revoked clients: a compromised client controls how long verification takes, and restores
      * wait for it.
      */
-    private boolean isGivenUp(CatalogRowBuilder.Found found) {
+    private boolean shouldSkipVerification(CatalogRowBuilder.Found found) {
         return found.kind() == CatalogRowBuilder.Kind.RECORDED
                 && isRevoked(found.row())
                 && state.ending(found.row().piece()).isPresent();
@@ -247,27 +258,27 @@ final class CatalogRebuild {
     /** Whether verification finds chunks missing. Returns false once the client's time limit is used up. */
     private boolean lacksChunks(CatalogRowBuilder.Found found) throws IOException {
         CatalogRecord row = found.row().record();
-        long began = System.nanoTime() - proofNanos.getOrDefault(row.client(), 0L);
+        long began = System.nanoTime() - verifyNanosByClient.getOrDefault(row.client(), 0L);
         try {
             return !store.isWhole(
                     found.header().root(),
                     () -> {
-                        if (System.nanoTime() - began >= mostNanos) {
+                        if (System.nanoTime() - began >= maxNanosPerClient) {
                             throw new CancellationException();
                         }
                     });
         } catch (CancellationException e) {
-            unproven.add(row.clientName());
-            whole = false;
+            unverifiedClients.add(row.clientName());
+            complete = false;
             return false;
         } finally {
-            proofNanos.put(row.client(), System.nanoTime() - began);
+            verifyNanosByClient.put(row.client(), System.nanoTime() - began);
         }
     }
 
     private void add(CatalogDatabase catalog, CatalogRow row) throws IOException {
         batch.add(row);
-        if (batch.size() == BATCH) {
+        if (batch.size() == BATCH_SIZE) {
             write(catalog, batch);
             batch.clear();
         }
@@ -276,12 +287,12 @@ final class CatalogRebuild {
     /** Writes a batch. A rejected row does not block the others. */
     private void write(CatalogDatabase catalog, List<CatalogRow> rows) throws IOException {
         try {
-            added +=
+            addedRows +=
                     catalog.rebuildFrom(
                             catalog.status().maxEpoch().orElse(state.epoch()), rows.stream());
         } catch (CatalogException.Corrupt | CatalogException.Refused e) {
             if (rows.size() == 1) {
-                findings.problem(named(rows.getFirst()) + " was not added: " + e.getMessage());
+                report.addProblem(describe(rows.getFirst()) + " was not added: " + e.getMessage());
                 return;
             }
             for (CatalogRow row : rows) {
@@ -294,7 +305,7 @@ final class CatalogRebuild {
     }
 
     /** Describes a backup, capitalized to start a sentence. */
-    static String named(CatalogRow row) {
+    static String describe(CatalogRow row) {
         return "Backup "
                 + row.piece()
                 + " of client "

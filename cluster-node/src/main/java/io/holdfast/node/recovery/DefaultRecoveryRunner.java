@@ -35,29 +35,29 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     @Override
     public void recover(
             UnlockedMbr mbr,
-            RecoveryRunner.Request wish,
+            RecoveryRunner.Request request,
             Consumer<String> confirm,
-            RecoveryReport findings)
+            RecoveryReport report)
             throws IOException, ConfigException, InterruptedException {
-        new NodeRecovery(mbr, wish, findings, clock, random).run(confirm);
+        new NodeRecovery(mbr, request, report, clock, random).run(confirm);
     }
 
     @Override
-    public void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport findings)
+    public void moveNode(UnlockedMbr mbr, NodeConfig node, String host, RecoveryReport report)
             throws IOException, ConfigException {
-        new NodeMove(mbr, node, host, findings, clock, random).run();
+        new NodeMove(mbr, node, host, report, clock, random).run();
     }
 
     @Override
-    public void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport findings)
+    public void verify(UnlockedMbr mbr, Optional<Path> store, int samples, RecoveryReport report)
             throws IOException, InterruptedException {
-        new RecoveryDryRun(mbr, findings, clock, random).run(store, samples);
+        new RecoveryDryRun(mbr, report, clock, random).run(store, samples);
     }
 
     @Override
     public List<DomainKeyResource> domainKeys(
-            UnlockedMbr mbr, Path store, Consumer<String> unread) {
-        return StateBackupFile.read(store, mbr.clusterKey().getPrivate(), unread).stream()
+            UnlockedMbr mbr, Path store, Consumer<String> onUnreadable) {
+        return StateBackupFile.read(store, mbr.clusterKey().getPrivate(), onUnreadable).stream()
                 .flatMap(copy ->
                         copy.tail().materialize().resources(Resource.Type.DOMAIN_KEY).stream())
                 .map(key -> DomainKeyResource.of(key.resource()))
@@ -66,10 +66,11 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
 
     @Override
     public Optional<Function<CatalogRecord, StoredFacts>> backupFacts(
-            UnlockedMbr mbr, List<Path> stores, Consumer<String> unread) {
+            UnlockedMbr mbr, List<Path> stores, Consumer<String> onUnreadable) {
         return stores.stream()
                 .flatMap(store ->
-                        StateBackupFile.read(store, mbr.clusterKey().getPrivate(), unread).stream())
+                        StateBackupFile.read(store, mbr.clusterKey().getPrivate(), onUnreadable)
+                                .stream())
                 .max(
                         Comparator.comparing(StateBackupFile::promise)
                                 .thenComparingLong(copy -> copy.tail().lastIndex()))
@@ -80,23 +81,26 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
     /** Prefers the job's row to the header, because it includes the leader's findings, such as a missing source. */
     private static StoredFacts factsOf(ClusterState state, CatalogRecord header) {
         CatalogRecord row =
-                JobPlanner.makerOf(state, header.piece()).flatMap(JobRecord::row).orElse(header);
-        return new StoredFacts(ClientNames.of(state, row), BackupFactsReader.of(state, row));
+                JobPlanner.findBackupJob(state, header.piece())
+                        .flatMap(JobRecord::row)
+                        .orElse(header);
+        return new StoredFacts(
+                ClientNames.currentName(state, row), BackupFactsReader.of(state, row));
     }
 
     @Override
-    public void rebuildCatalog(NodeConfig node, Path store, boolean anew, RecoveryReport findings)
+    public void rebuildCatalog(
+            NodeConfig node, Path store, boolean fromScratch, RecoveryReport report)
             throws IOException {
-        try (OfflineCatalog catalog = new OfflineCatalog(node, findings, clock)) {
-            catalog.rebuild(store, anew);
+        try (OfflineCatalog catalog = new OfflineCatalog(node, report, clock)) {
+            catalog.rebuild(store, fromScratch);
         }
     }
 
     @Override
-    public void moveCatalog(
-            NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport findings)
+    public void moveCatalog(NodeConfig node, Optional<NodeConfig.MariaDb> to, RecoveryReport report)
             throws IOException, ConfigException {
-        try (OfflineCatalog catalog = new OfflineCatalog(node, findings, clock)) {
+        try (OfflineCatalog catalog = new OfflineCatalog(node, report, clock)) {
             catalog.move(to);
         }
     }

@@ -19,21 +19,21 @@ import java.util.stream.Stream;
 /** Records a node's new host in the cluster state, for {@code node move} and {@code recover --host}. Each step can be repeated. */
 record HostChange(String node, String host, RecoveryReport findings) {
     /** An older node would drop the list of former hosts, and so fail to find existing backups. */
-    private static final Release SINCE = new Release(0, 3, 0);
+    private static final Release MIN_RELEASE = new Release(0, 3, 0);
 
     /** Throws if the MBR or the version of another node rules out the move. */
-    void requirePossible(Mbr mbr, List<NodeDescription> answers) {
+    void requirePossible(Mbr mbr, List<NodeDescription> otherNodes) {
         if (isDone(mbr)) {
             return;
         }
         NodeMoveRules.refusal(mbr, node, host).ifPresent(this::refuse);
-        for (NodeDescription other : answers) {
+        for (NodeDescription other : otherNodes) {
             if (Release.parse(other.version())
-                    .filter(runs -> runs.compareTo(SINCE) < 0)
+                    .filter(runs -> runs.compareTo(MIN_RELEASE) < 0)
                     .isPresent()) {
                 throw refused(
                         "that needs "
-                                + SINCE
+                                + MIN_RELEASE
                                 + " on every node, and node "
                                 + other.node()
                                 + " runs "
@@ -54,20 +54,20 @@ record HostChange(String node, String host, RecoveryReport findings) {
     }
 
     /** Records the move through the leader of the active site. */
-    void record(ClusterState state, RecoveryCertIssuer made, NodeAddress leader) {
+    void record(ClusterState state, RecoveryCertIssuer issuer, NodeAddress leader) {
         requirePossible(state);
         String site = state.mbr().flatMap(mbr -> mbr.siteOf(node)).orElseThrow().word();
         SiteApi.SiteChange change = new SiteApi.SiteChange(site, List.of(host), node, true);
-        var _ = made.ask(leader, api -> api.changeSite(change));
+        var _ = issuer.callAsOperator(leader, api -> api.changeSite(change));
     }
 
     /** Records the move in the state from which the node will take over. */
-    void record(StateRollForward amendment) {
-        requirePossible(amendment.state());
-        Mbr mbr = amendment.state().mbr().orElseThrow();
+    void record(StateRollForward rollForward) {
+        requirePossible(rollForward.state());
+        Mbr mbr = rollForward.state().mbr().orElseThrow();
         if (!isDone(mbr)) {
-            amendment.apply(new StateCommand.PutMbr(mbr.withHost(node, host)));
-            amendment.apply(
+            rollForward.apply(new StateCommand.PutMbr(mbr.withHost(node, host)));
+            rollForward.apply(
                     new StateCommand.AuditNote(
                             "recovery",
                             "moved node " + node + " to " + host,
@@ -77,17 +77,17 @@ record HostChange(String node, String host, RecoveryReport findings) {
 
     /** Reports the move, and the settings that the operator must update manually. */
     void report(ClusterState moved) {
-        StateQueries lookup = StateQueries.in(moved);
-        NodeAddress now = lookup.mbr().node(node).orElseThrow();
-        findings.say(
+        StateQueries queries = StateQueries.of(moved);
+        NodeAddress now = queries.mbr().node(node).orElseThrow();
+        findings.addResult(
                 "Node " + node + " is at " + host + ".",
                 Map.of("node", node, "host", host, "formerHosts", now.formerHosts()));
         if (now.formerHosts().isEmpty()) {
             return;
         }
-        findings.next("once it runs, put a new copy of its mbr.json into the safe");
-        findings.next(
-                (lookup.mbr().has(Site.DR)
+        findings.addNextStep("once it runs, put a new copy of its mbr.json into the safe");
+        findings.addNextStep(
+                (queries.mbr().has(Site.DR)
                                 ? "operators' contexts learn the address from the other site; without it, "
                                 : "")
                         + "in each other operator's context.json, set node "
@@ -95,30 +95,30 @@ record HostChange(String node, String host, RecoveryReport findings) {
                         + "'s \"rest\": \""
                         + now.rest()
                         + "\"");
-        findings.next(
+        findings.addNextStep(
                 "change the address in portal.yml, monitoring and single sign-on, if you use them");
-        String left = now.formerHosts().getLast();
-        lookup.clients().stream()
+        String formerHost = now.formerHosts().getLast();
+        queries.clients().stream()
                 .map(StateQueries.Client::view)
                 .filter(client -> !client.retired())
                 .filter(client ->
                         Stream.concat(Stream.of(client.address()), client.drAddress().stream())
-                                .anyMatch(at -> at.host().equals(left)))
+                                .anyMatch(at -> at.host().equals(formerHost)))
                 .forEach(client ->
-                        findings.next(
+                        findings.addNextStep(
                                 "client "
                                         + client.name()
                                         + " is still dialled at "
-                                        + left
+                                        + formerHost
                                         + "; if it has moved too: holdfast client enrol --help"));
     }
 
-    private void refuse(NodeMoveRules.Refusal no) {
-        throw refused(no.why(), no.advice());
+    private void refuse(NodeMoveRules.Refusal refusal) {
+        throw refused(refusal.why(), refusal.advice());
     }
 
-    ApiException refused(String why, String next) {
+    ApiException refused(String reason, String hint) {
         return new ApiException(
-                ApiException.Kind.REFUSED, "Node " + node + " is not moved: " + why + ".", next);
+                ApiException.Kind.REFUSED, "Node " + node + " is not moved: " + reason + ".", hint);
     }
 }

@@ -56,63 +56,63 @@ import java.util.stream.Stream;
  * 42). {@link NodeConfig#moveFile} keeps it from starting between the first change and the last. Single use.
  */
 final class NodeMove {
-    private static final String OPERATOR = "recovery";
+    private static final String OPERATOR_NAME = "recovery";
 
     private final UnlockedMbr keys;
     private final NodeConfig config;
     private final String host;
-    private final HostChange change;
-    private final RecoveryReport findings;
+    private final HostChange hostChange;
+    private final RecoveryReport report;
     private final InstantSource clock;
     private final SecureRandom random;
-    private final Path raft;
+    private final Path raftFolder;
 
     NodeMove(
             UnlockedMbr keys,
             NodeConfig config,
             String host,
-            RecoveryReport findings,
+            RecoveryReport report,
             InstantSource clock,
             SecureRandom random) {
         this.keys = keys;
         this.config = config;
         this.host = host;
-        this.change = new HostChange(config.node(), host, findings);
-        this.findings = findings;
+        this.hostChange = new HostChange(config.node(), host, report);
+        this.report = report;
         this.clock = clock;
         this.random = random;
-        this.raft = config.data().resolve("raft");
+        this.raftFolder = config.data().resolve("raft");
     }
 
     void run() throws IOException, ConfigException {
-        if (change.isDone(keys.mbr())
+        if (hostChange.isDone(keys.mbr())
                 && config.listen().host().equals(host)
                 && Files.notExists(config.moveFile())) {
-            findings.say(
+            report.addResult(
                     "Node " + config.node() + " is at " + host + " already.",
                     Map.of("node", config.node(), "host", host));
             return;
         }
-        change.requirePossible(keys.mbr(), List.of());
+        hostChange.requirePossible(keys.mbr(), List.of());
         requireStopped();
-        byte[] yaml = yaml();
+        byte[] yaml = updatedYaml();
         SiteRoleFile role =
                 SiteRoleFile.read(config.roleFile())
                         .orElseThrow(() ->
-                                change.refused(
+                                hostChange.refused(
                                         config.roleFile() + " is missing",
                                         "Mount its data folder. If that is lost: holdfast recover --help"));
         EpochGuard guard =
-                Files.exists(raft)
+                Files.exists(raftFolder)
                         ? EpochGuard.open(promiseFile())
                         : EpochGuard.openOrCreate(promiseFile(), role.epoch());
 
         ClusterState moved = keys.mbr().has(Site.DR) ? rejoin(role, guard) : takeOver(guard);
 
         Mbr mbr = moved.mbr().orElseThrow();
-        certify(PeerIdentity.NODE, Optional.of(config.identity()));
-        certify(PeerIdentity.STORAGE, config.storageIdentity());
-        certify(PeerIdentity.REHEARSAL, config.rehearsalIdentity());
+        reissueCertificate(PeerIdentity.NODE, Optional.of(config.identity()));
+        reissueCertificate(PeerIdentity.STORAGE, config.storageIdentity());
+        reissueCertificate(PeerIdentity.REHEARSAL, config.rehearsalIdentity());
         String sealed =
                 MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
                         .map(MbrFormat::keysLine)
@@ -124,12 +124,12 @@ final class NodeMove {
         Files.delete(config.moveFile());
         DurableFile.syncFolder(config.data());
 
-        findings.next(
+        report.addNextStep(
                 "systemctl start holdfast-server@"
                         + config.node()
                         + ", or: holdfast server --config "
                         + config.file());
-        change.report(moved);
+        hostChange.report(moved);
     }
 
     private Path promiseFile() {
@@ -140,8 +140,8 @@ final class NodeMove {
     private void requireStopped() throws IOException, ConfigException {
         NodeAddress listed = keys.mbr().node(config.node()).orElseThrow();
         for (NodeAddress at : List.of(listed, listed.movedTo(host))) {
-            if (SurvivingNodeClient.listens(at)) {
-                throw change.refused(
+            if (SurvivingNodeClient.isListening(at)) {
+                throw hostChange.refused(
                         "something listens at " + at.site(),
                         "Stop the node first: systemctl stop holdfast-server@" + config.node());
             }
@@ -154,7 +154,7 @@ final class NodeMove {
     }
 
     /** Returns the new {@code node.yml}, after checking that it parses to the new host. */
-    private byte[] yaml() throws IOException, ConfigException {
+    private byte[] updatedYaml() throws IOException, ConfigException {
         byte[] text =
                 utf8(
                         NodeYamlEditor.withHost(
@@ -163,7 +163,7 @@ final class NodeMove {
         try {
             Files.write(draft, text);
             if (!NodeConfig.load(draft).listen().host().equals(host)) {
-                throw change.refused(
+                throw hostChange.refused(
                         "the host in " + config.file() + " is not on a line of its own",
                         "Set listen.host to " + host + " there, and repeat this.");
             }
@@ -177,10 +177,10 @@ final class NodeMove {
     private ClusterState rejoin(SiteRoleFile role, EpochGuard guard) throws IOException {
         try (SurvivingNodeClient others = new SurvivingNodeClient(keys, config.node(), clock)) {
             NodeAddress peer = keys.mbr().others(config.node()).getFirst();
-            findings.progress("Asking node " + peer.id());
-            List<NodeDescription> answers = others.ask(List.of(peer));
+            report.progress("Asking node " + peer.id());
+            List<NodeDescription> answers = others.describeRunning(List.of(peer));
             if (answers.isEmpty()) {
-                throw change.refused(
+                throw hostChange.refused(
                         "node "
                                 + peer.id()
                                 + " does not answer at "
@@ -188,12 +188,12 @@ final class NodeMove {
                                 + ", and must record the move",
                         "Start it, and open its ports to this machine. If it is lost, recover from this node's store: holdfast recover --help");
             }
-            change.requirePossible(keys.mbr(), answers);
+            hostChange.requirePossible(keys.mbr(), answers);
             NodeDescription leader = answers.getFirst();
             if (!leader.leader()
                     || !leader.state().equals("ACTIVE")
                     || leader.epoch().filter(e -> e.compareTo(role.epoch()) >= 0).isEmpty()) {
-                throw change.refused(
+                throw hostChange.refused(
                         "the other site must be active, and node "
                                 + peer.id()
                                 + " is "
@@ -202,21 +202,22 @@ final class NodeMove {
                                 + leader.site().word()
                                 + ". If that address is gone: holdfast failover");
             }
-            ClusterState before = others.record(leader).materialize();
-            RecoveryCertIssuer made =
-                    new RecoveryCertIssuer(keys, before, OPERATOR, Set.of(config.node()), clock);
-            change.record(before, made, peer);
-            LogTail active = others.record(leader);
+            ClusterState before = others.readState(leader).materialize();
+            RecoveryCertIssuer issuer =
+                    new RecoveryCertIssuer(
+                            keys, before, OPERATOR_NAME, Set.of(config.node()), clock);
+            hostChange.record(before, issuer, peer);
+            LogTail active = others.readState(leader);
 
-            begin();
-            for (LogTail own : openLogs()) {
+            writeMoveMarker();
+            for (LogTail own : readRaftLogs()) {
                 if (!own.lineage().equals(active.lineage())) {
                     // This log may hold entries that the other site never received.
-                    PostRecoveryFailover.keep(config.data(), own);
+                    PostRecoveryFailover.saveTail(config.data(), own);
                 }
             }
             setRaftAside();
-            raise(guard, leader.promise().orElseThrow());
+            raisePromise(guard, leader.promise().orElseThrow());
             new SiteRoleFile("FENCED", role.epoch(), role.lineage()).write(config.roleFile());
             return active.materialize();
         }
@@ -226,61 +227,61 @@ final class NodeMove {
     private ClusterState takeOver(EpochGuard guard) throws IOException {
         List<LogTail> logs =
                 Stream.concat(
-                                openLogs().stream(),
-                                PostRecoveryFailover.kept(config.data()).stream())
+                                readRaftLogs().stream(),
+                                PostRecoveryFailover.readSavedTails(config.data()).stream())
                         .toList();
         LogTail newest =
                 LogTail.newest(logs)
                         .orElseThrow(() ->
-                                change.refused(
+                                hostChange.refused(
                                         "it has no cluster state",
                                         "If it has never run, repeat holdfast init with the new host. Otherwise: holdfast recover --help"));
         if (newest.materialize().mbr().orElseThrow().has(Site.DR)) {
-            throw change.refused(
+            throw hostChange.refused(
                     config.mbr() + " is older than the cluster state, which has a site dr",
                     "Start the node once at its old address.");
         }
-        StateRollForward amendment =
+        StateRollForward rollForward =
                 new StateRollForward(
                         newest,
                         clock.instant(),
                         () -> Uuid7.of(clock.millis(), random),
                         why -> {
-                            throw change.refused(why, "See: holdfast node move --help");
+                            throw hostChange.refused(why, "See: holdfast node move --help");
                         });
-        change.record(amendment);
-        ClusterState moved = amendment.state();
+        hostChange.record(rollForward);
+        ClusterState moved = rollForward.state();
 
-        begin();
-        PostRecoveryFailover.keep(config.data(), amendment.completeTail());
+        writeMoveMarker();
+        PostRecoveryFailover.saveTail(config.data(), rollForward.completeTail());
         setRaftAside();
-        PromotionEligibilityTracker.of(raft).admit();
-        raise(guard, moved.epoch());
+        PromotionEligibilityTracker.of(raftFolder).admit();
+        raisePromise(guard, moved.epoch());
         new SiteRoleFile("STANDBY", moved.epoch(), newest.lineage()).write(config.roleFile());
-        PostRecoveryFailover.order(
+        PostRecoveryFailover.writeOrder(
                 config.data(),
                 guard.max(),
-                OPERATOR,
+                OPERATOR_NAME,
                 "move of node " + config.node() + " to " + host);
         return moved;
     }
 
-    private void begin() throws IOException {
+    private void writeMoveMarker() throws IOException {
         DurableFile.write(config.moveFile(), utf8(host + "\n"));
     }
 
     /** Reads the complete logs in the Raft folder. This needs a temporary Raft server. */
-    private List<LogTail> openLogs() throws IOException {
+    private List<LogTail> readRaftLogs() throws IOException {
         List<LogTail> logs = new ArrayList<>();
-        if (Files.notExists(raft)) {
+        if (Files.notExists(raftFolder)) {
             return logs;
         }
         AtomicReference<String> broken = new AtomicReference<>("");
         try (RaftHost server =
                 RaftHost.start(
                         config.node(),
-                        RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID),
-                        raft,
+                        RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID),
+                        raftFolder,
                         Endpoint.of(host, config.listen().raft()),
                         TlsMaterial.load(config.identity()),
                         RaftSettings.LOOPBACK,
@@ -291,19 +292,20 @@ final class NodeMove {
             }
         }
         if (!broken.get().isEmpty()) {
-            throw new IOException("The Raft log in " + raft + " cannot be read: " + broken.get());
+            throw new IOException(
+                    "The Raft log in " + raftFolder + " cannot be read: " + broken.get());
         }
         return logs;
     }
 
     private void setRaftAside() throws IOException {
-        if (Files.exists(raft)) {
-            var _ = RaftFolderArchiver.setAside(raft, "raft-before-move-" + clock.millis());
+        if (Files.exists(raftFolder)) {
+            var _ = RaftFolderArchiver.setAside(raftFolder, "raft-before-move-" + clock.millis());
         }
-        var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
+        var _ = RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
     }
 
-    private static void raise(EpochGuard guard, Epoch epoch) throws IOException {
+    private static void raisePromise(EpochGuard guard, Epoch epoch) throws IOException {
         if (epoch.compareTo(guard.max()) > 0) {
             try {
                 guard.promise(epoch);
@@ -317,7 +319,7 @@ final class NodeMove {
      * Reissues a certificate for the new host. Keeps the key, for which secrets are sealed, and the validity dates, so that
      * revocations still apply.
      */
-    private void certify(String role, Optional<Path> folder) throws IOException {
+    private void reissueCertificate(String role, Optional<Path> folder) throws IOException {
         if (folder.isPresent()) {
             Path file = folder.get().resolve("cert.pem");
             X509Certificate old = Pem.readCertificates(file).getFirst();
@@ -344,12 +346,13 @@ final class NodeMove {
             OperatorContext context = OperatorContext.read(file);
             if (context.cluster().equals(mbr.cluster())) {
                 context.with(SitesView.of(mbr)).save();
-                findings.say(
+                report.addResult(
                         "The context " + file + " has the new address.",
                         Map.of("context", file.toString()));
             }
         } catch (IOException | FormatException e) {
-            findings.say("The context " + file + " is not updated: " + ErrorText.of(e), Map.of());
+            report.addResult(
+                    "The context " + file + " is not updated: " + ErrorText.of(e), Map.of());
         }
     }
 

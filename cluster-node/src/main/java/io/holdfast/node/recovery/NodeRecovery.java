@@ -67,60 +67,63 @@ import java.util.function.Consumer;
 /** Executes a {@link RecoveryPlan}: inspects, asks the user, and writes the folders of a node and an operator. Single use. */
 final class NodeRecovery {
     /** Time limit for verifying one client's backups, unless a merge depends on the result. */
-    private static final Duration BRIEF = Duration.ofMinutes(2);
+    private static final Duration VERIFY_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final Duration LOOK = Duration.ofMillis(500);
-    private static final int LOOKS = 60;
+    private static final Duration LEADER_POLL_INTERVAL = Duration.ofMillis(500);
+    private static final int MAX_LEADER_POLLS = 60;
 
     private final UnlockedMbr keys;
-    private final RecoveryRunner.Request wish;
-    private final RecoveryReport findings;
+    private final RecoveryRunner.Request request;
+    private final RecoveryReport report;
     private final InstantSource clock;
     private final SecureRandom random;
     private final Optional<Path> store;
-    private final Optional<StateBackupFile> copy;
-    private final String self;
+    private final Optional<StateBackupFile> stateBackup;
+    private final String nodeId;
     private final Site site;
-    private final Optional<HostChange> move;
+    private final Optional<HostChange> hostChange;
 
     /** The newest MBR seen so far. The supplied file may be years old. */
     private Mbr mbr;
 
-    private List<NodeDescription> answers = List.of();
+    private List<NodeDescription> peerDescriptions = List.of();
 
     NodeRecovery(
             UnlockedMbr keys,
-            RecoveryRunner.Request wish,
-            RecoveryReport findings,
+            RecoveryRunner.Request request,
+            RecoveryReport report,
             InstantSource clock,
             SecureRandom random)
             throws IOException {
         this.keys = keys;
-        this.wish = wish;
-        this.findings = findings;
+        this.request = request;
+        this.report = report;
         this.clock = clock;
         this.random = random;
-        this.store = store(keys.mbr(), wish);
-        this.copy =
+        this.store = findStore(keys.mbr(), request);
+        this.stateBackup =
                 store.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(copyIn(store.get(), keys, findings));
+                        : Optional.of(readStateBackup(store.get(), keys, report));
         this.mbr =
-                copy.flatMap(c -> c.tail().materialize().mbr())
+                stateBackup
+                        .flatMap(c -> c.tail().materialize().mbr())
                         .filter(m -> !m.isOlderThan(keys.mbr()))
                         .orElse(keys.mbr());
-        this.self = self(mbr, wish);
-        this.move = wish.host().map(host -> new HostChange(self, host, findings));
-        this.site = mbr.siteOf(self).orElseThrow();
+        this.nodeId = resolveNodeId(mbr, request);
+        this.hostChange = request.host().map(host -> new HostChange(nodeId, host, report));
+        this.site = mbr.siteOf(nodeId).orElseThrow();
     }
 
-    private static Optional<Path> store(Mbr mbr, RecoveryRunner.Request wish) throws IOException {
-        if (wish.store().isPresent()) {
-            return wish.store();
+    private static Optional<Path> findStore(Mbr mbr, RecoveryRunner.Request request)
+            throws IOException {
+        if (request.store().isPresent()) {
+            return request.store();
         }
         Path own =
-                RecoveryStagingFolder.store(
-                        wish.folder(), wish.node().orElseGet(() -> self(mbr, wish)));
+                RecoveryStagingFolder.storePath(
+                        request.folder(),
+                        request.node().orElseGet(() -> resolveNodeId(mbr, request)));
         return FolderChunkStore.findIncarnation(own).map(_ -> own);
     }
 
@@ -129,12 +132,12 @@ final class NodeRecovery {
      *
      * @throws ApiException if the store has none for this cluster
      */
-    static StateBackupFile copyIn(Path store, UnlockedMbr keys, RecoveryReport findings) {
+    static StateBackupFile readStateBackup(Path store, UnlockedMbr keys, RecoveryReport report) {
         List<String> unread = new ArrayList<>();
-        Optional<StateBackupFile> copy =
+        Optional<StateBackupFile> stateBackup =
                 StateBackupFile.read(store, keys.clusterKey().getPrivate(), unread::add);
-        unread.forEach(findings::problem);
-        return copy.orElseThrow(() ->
+        unread.forEach(report::addProblem);
+        return stateBackup.orElseThrow(() ->
                 new ApiException(
                         ApiException.Kind.FAILED,
                         unread.isEmpty()
@@ -145,10 +148,10 @@ final class NodeRecovery {
                                 + ": it has the files STORE and RECORD."));
     }
 
-    private static String self(Mbr mbr, RecoveryRunner.Request wish) {
-        Optional<String> named = wish.node();
+    private static String resolveNodeId(Mbr mbr, RecoveryRunner.Request request) {
+        Optional<String> named = request.node();
         List<NodeAddress> all = mbr.others("");
-        if (wish.host().isPresent()) {
+        if (request.host().isPresent()) {
             return (named.isEmpty() && all.size() == 1
                             ? Optional.of(all.getFirst())
                             : named.flatMap(mbr::node))
@@ -189,32 +192,35 @@ final class NodeRecovery {
     }
 
     void run(Consumer<String> confirm) throws IOException, ConfigException, InterruptedException {
-        try (RecoveryStagingFolder home = new RecoveryStagingFolder(wish.folder(), self);
-                SurvivingNodeClient others = new SurvivingNodeClient(keys, self, clock)) {
-            requireFree();
-            RecoveryPlan plan = look(others);
-            move.ifPresent(to -> to.requirePossible(mbr, answers));
-            findings.say(
-                    "Node " + self + " of cluster " + mbr.name() + " is recovered.",
-                    Map.of("cluster", mbr.name(), "node", self, "way", plan.way().name()));
-            switch (plan.way()) {
-                case JOIN -> join(home, others, plan.with().orElseThrow());
+        try (RecoveryStagingFolder staging = new RecoveryStagingFolder(request.folder(), nodeId);
+                SurvivingNodeClient survivors = new SurvivingNodeClient(keys, nodeId, clock)) {
+            requireNotInUse();
+            RecoveryPlan plan = choosePlan(survivors);
+            hostChange.ifPresent(to -> to.requirePossible(mbr, peerDescriptions));
+            report.addResult(
+                    "Node " + nodeId + " of cluster " + mbr.name() + " is recovered.",
+                    Map.of("cluster", mbr.name(), "node", nodeId, "way", plan.strategy().name()));
+            switch (plan.strategy()) {
+                case JOIN -> joinActiveSite(staging, survivors, plan.peer().orElseThrow());
                 case FAIL_OVER ->
-                        join(home, others, failOver(others, plan.with().orElseThrow(), confirm));
-                case FOLLOW -> follow(home, others, plan.with().orElseThrow());
-                case ALONE -> alone(home, confirm);
+                        joinActiveSite(
+                                staging,
+                                survivors,
+                                failOver(survivors, plan.peer().orElseThrow(), confirm));
+                case FOLLOW -> followRecoveredNode(staging, survivors, plan.peer().orElseThrow());
+                case ALONE -> recoverFromStore(staging, confirm);
             }
         }
     }
 
     /** Requires that no other process runs as this node or uses its store. */
-    private void requireFree() throws IOException {
-        NodeAddress node = mbr.node(self).orElseThrow();
+    private void requireNotInUse() throws IOException {
+        NodeAddress node = mbr.node(nodeId).orElseThrow();
         for (NodeAddress at :
-                new HashSet<>(List.of(node, wish.host().map(node::movedTo).orElse(node)))) {
-            if (SurvivingNodeClient.listens(at)) {
+                new HashSet<>(List.of(node, request.host().map(node::movedTo).orElse(node)))) {
+            if (SurvivingNodeClient.isListening(at)) {
                 throw RecoveryPlan.refused(
-                        self,
+                        nodeId,
                         "something listens at " + at.site(),
                         "Stop it. To try a recovery beside production: holdfast verify-mbr --help");
             }
@@ -224,43 +230,47 @@ final class NodeRecovery {
         }
         if (!node.roles().contains(NodeConfig.STORAGE)) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     "it has no storage",
                     "Bring the store to a node that has, and omit --store here.");
         }
-        Path own = RecoveryStagingFolder.store(wish.folder(), self);
+        Path own = RecoveryStagingFolder.storePath(request.folder(), nodeId);
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     own + " is not empty, and --store names another folder",
                     "Move it away, or omit --store.");
         }
         FolderChunkStore.requireUnused(store.get());
     }
 
-    private RecoveryPlan look(SurvivingNodeClient others) throws IOException {
-        findings.progress("Asking the other nodes of cluster " + mbr.name());
-        answers = others.ask(mbr.others(self));
-        for (NodeDescription answer : answers) {
+    private RecoveryPlan choosePlan(SurvivingNodeClient survivors) throws IOException {
+        report.progress("Asking the other nodes of cluster " + mbr.name());
+        peerDescriptions = survivors.describeRunning(mbr.others(nodeId));
+        for (NodeDescription answer : peerDescriptions) {
             Optional<Mbr> newer =
                     answer.epoch().isEmpty()
                             ? Optional.empty()
-                            : others.record(answer).materialize().mbr().filter(mbr::isOlderThan);
+                            : survivors
+                                    .readState(answer)
+                                    .materialize()
+                                    .mbr()
+                                    .filter(mbr::isOlderThan);
             if (newer.isPresent()) {
                 requireListed(newer.get());
                 mbr = newer.get();
-                requireFree();
-                return look(others);
+                requireNotInUse();
+                return choosePlan(survivors);
             }
         }
-        RecoveryPlan plan = RecoveryPlan.of(mbr, self, answers, wish.lost());
+        RecoveryPlan plan = RecoveryPlan.of(mbr, nodeId, peerDescriptions, request.lostNodes());
         Optional<Epoch> running =
-                plan.with()
+                plan.peer()
                         .flatMap(NodeDescription::epoch)
                         .filter(epoch -> epoch.compareTo(mbr.epoch()) < 0);
         if (running.isPresent()) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     "the cluster had come to epoch "
                             + mbr.epoch()
                             + ", and the nodes that run know only "
@@ -273,12 +283,13 @@ final class NodeRecovery {
     private void requireListed(Mbr other) {
         // Compare only the host, so that an old MBR still works for a node that has moved away and
         // back.
-        if (other.node(self)
+        if (other.node(nodeId)
                 .filter(node ->
-                        move.isPresent() || node.host().equals(mbr.node(self).orElseThrow().host()))
+                        hostChange.isPresent()
+                                || node.host().equals(mbr.node(nodeId).orElseThrow().host()))
                 .isEmpty()) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     "the cluster state to recover from lists "
                             + MbrNodeBootstrap.shown(other.others("")),
                     "Recover one of those. If the node has moved, add --node ID --host HOST.");
@@ -289,92 +300,96 @@ final class NodeRecovery {
 
     /** Makes the candidate's site take over, and returns its leader. */
     private NodeDescription failOver(
-            SurvivingNodeClient others, NodeDescription taker, Consumer<String> confirm)
+            SurvivingNodeClient survivors, NodeDescription candidate, Consumer<String> confirm)
             throws IOException, InterruptedException {
-        ClusterState state = others.record(taker).materialize();
-        move.ifPresent(to -> to.requirePossible(state));
+        ClusterState state = survivors.readState(candidate).materialize();
+        hostChange.ifPresent(to -> to.requirePossible(state));
         confirm.accept(
                 "No site is active. Site "
-                        + taker.site().word()
+                        + candidate.site().word()
                         + " takes over first, and node "
-                        + self
+                        + nodeId
                         + " joins it.");
-        findings.progress("Site " + taker.site().word() + " takes over");
+        report.progress("Site " + candidate.site().word() + " takes over");
         FailoverView done =
-                newKeys(state)
-                        .ask(
-                                others.address(taker),
+                newIssuer(state)
+                        .callAsOperator(
+                                survivors.address(candidate),
                                 api ->
                                         api.failover(
                                                 new Requests.Failover(
-                                                        true, wish.operator(), reason(), null)));
-        findings.say(
+                                                        true, request.operator(), reason(), null)));
+        report.addResult(
                 "Site "
-                        + taker.site().word()
+                        + candidate.site().word()
                         + " has taken over. What had not reached it: holdfast loss-ledger",
                 Map.of());
-        for (int i = 0; i < LOOKS; i++) {
-            answers = others.ask(answers.stream().map(others::address).toList());
-            for (NodeDescription answer : answers) {
+        for (int i = 0; i < MAX_LEADER_POLLS; i++) {
+            peerDescriptions =
+                    survivors.describeRunning(
+                            peerDescriptions.stream().map(survivors::address).toList());
+            for (NodeDescription answer : peerDescriptions) {
                 if (answer.leader()
                         && answer.epoch().equals(Optional.of(Epoch.parse(done.epoch())))) {
                     return answer;
                 }
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(LEADER_POLL_INTERVAL);
         }
         throw new ApiException(
                 ApiException.Kind.UNAVAILABLE,
                 "Site "
-                        + taker.site().word()
+                        + candidate.site().word()
                         + " has taken over, and no node of it leads; node "
-                        + self
+                        + nodeId
                         + " is not recovered yet.",
                 "Repeat this command.");
     }
 
-    private void join(
-            RecoveryStagingFolder home, SurvivingNodeClient others, NodeDescription leader)
+    private void joinActiveSite(
+            RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription leader)
             throws IOException, ConfigException {
-        if (move.isPresent()) {
-            ClusterState before = others.record(leader).materialize();
-            move.get().record(before, newKeys(before), others.address(leader));
+        if (hostChange.isPresent()) {
+            ClusterState before = survivors.readState(leader).materialize();
+            hostChange.get().record(before, newIssuer(before), survivors.address(leader));
         }
-        LogTail active = others.record(leader);
+        LogTail active = survivors.readState(leader);
         ClusterState state = active.materialize();
-        RecoveryCertIssuer made = newKeys(state);
-        findings.say(summary("The cluster state of node " + leader.node(), state), counts(state));
-        NodeConfig config = home.write(keys, made.enrolment(), state, settings());
-        enter(made, state, others.address(leader));
+        RecoveryCertIssuer issuer = newIssuer(state);
+        report.addResult(
+                summary("The cluster state of node " + leader.node(), state), counts(state));
+        NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
+        registerCredentials(issuer, state, survivors.address(leader));
         Optional<LogTail> left =
-                copy.map(StateBackupFile::tail)
+                stateBackup
+                        .map(StateBackupFile::tail)
                         .filter(own -> !own.lineage().equals(active.lineage()));
         LogTail standsIn = active;
         if (left.isPresent()) {
             // Treat it as a returning site: merge the backups that only its store has, and report
             // its changes.
-            StateRollForward amendment = amendment(left.get());
-            if (rebuild(
+            StateRollForward rollForward = rollForward(left.get());
+            if (rebuildCatalog(
                     config,
                     left.get().materialize(),
                     Duration.ofNanos(Long.MAX_VALUE),
-                    amendment::takes)) {
-                standsIn = amendment.tail();
-                PostRecoveryFailover.keep(config.data(), standsIn);
+                    rollForward::addBackup)) {
+                standsIn = rollForward.tail();
+                PostRecoveryFailover.saveTail(config.data(), standsIn);
             } else {
-                findings.problem(
+                report.addProblem(
                         "The store is incomplete, so the cluster state in it is not merged: changes that only this site had are not reported.");
             }
         } else if (store.isPresent()) {
             var _ =
-                    rebuild(
+                    rebuildCatalog(
                             config,
                             state,
-                            BRIEF,
+                            VERIFY_TIMEOUT,
                             found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
         }
-        stand(config, "FENCED", standsIn, highest());
-        findings.say(
+        writeRoleAndPromise(config, "FENCED", standsIn, highestPromise());
+        report.addResult(
                 "It joins as a new member; what it lacks comes from the others once it runs.",
                 Map.of());
         int unsure =
@@ -383,7 +398,7 @@ final class NodeRecovery {
                                 .filter(job -> job.epoch().site() == site)
                                 .count();
         if (unsure > 0 && store.isEmpty() && config.is(NodeConfig.STORAGE)) {
-            findings.problem(
+            report.addProblem(
                     unsure
                             + " backups of this site were not known to be at the other one."
                             + " Where they are lost, SYNC waits for them."
@@ -391,15 +406,16 @@ final class NodeRecovery {
                             + " holdfast storage failover DEVICE --force;"
                             + " then: holdfast storage failback DEVICE");
         }
-        finish(home, Optional.of(made), state);
+        finish(staging, Optional.of(issuer), state);
     }
 
     /** Writes the operator and the revocation to the running cluster. Either write may be refused while a site is down. */
-    private void enter(RecoveryCertIssuer made, ClusterState state, NodeAddress leader) {
-        RevocationResource revocation = made.revocation();
+    private void registerCredentials(
+            RecoveryCertIssuer issuer, ClusterState state, NodeAddress leader) {
+        RevocationResource revocation = issuer.revocation();
         try {
             var _ =
-                    made.ask(
+                    issuer.callAsOperator(
                             leader,
                             api ->
                                     api.revoke(
@@ -408,23 +424,23 @@ final class NodeRecovery {
                                                     revocation.who(),
                                                     revocation.reason())));
         } catch (ApiException e) {
-            findings.problem(
+            report.addProblem(
                     "The lost machine's certificates may still be valid; never start it again. "
                             + e.getMessage());
         }
         try {
             var _ =
-                    made.ask(
+                    issuer.callAsOperator(
                             leader,
                             api ->
                                     api.putResource(
                                             ResourceView.of(
-                                                    made.listed(state, id()),
+                                                    issuer.operatorResource(state, newId()),
                                                     StateCommand.ANY_VERSION)));
         } catch (ApiException e) {
-            findings.problem(
+            report.addProblem(
                     "Operator "
-                            + wish.operator()
+                            + request.operator()
                             + " can work, and may not be listed in the cluster state. "
                             + e.getMessage());
         }
@@ -432,47 +448,49 @@ final class NodeRecovery {
 
     // Recovery from a store
 
-    private void alone(RecoveryStagingFolder home, Consumer<String> confirm)
+    private void recoverFromStore(RecoveryStagingFolder staging, Consumer<String> confirm)
             throws IOException, ConfigException {
         StateBackupFile from =
-                copy.orElseThrow(() ->
+                stateBackup.orElseThrow(() ->
                         RecoveryPlan.refused(
-                                self,
+                                nodeId,
                                 "no site answers with a majority of its nodes, and there is no store at "
-                                        + RecoveryStagingFolder.store(wish.folder(), self),
+                                        + RecoveryStagingFolder.storePath(request.folder(), nodeId),
                                 "Mount one there, or name one with --store; or start the other nodes."));
-        StateRollForward amendment = amendment(from.tail());
-        move.ifPresent(to -> to.record(amendment));
-        ClusterState state = amendment.state();
+        StateRollForward rollForward = rollForward(from.tail());
+        hostChange.ifPresent(to -> to.record(rollForward));
+        ClusterState state = rollForward.state();
         RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
         requireListed(state.mbr().orElseThrow());
         if (state.mbr().flatMap(Mbr::leaving).equals(Optional.of(site))) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     "its site was being removed, and can no longer take over",
                     "Recover node l1 from this store, on a machine that has that one's address.");
         }
         confirm.accept(
                 "No site answers with a majority of its nodes. Node "
-                        + self
+                        + nodeId
                         + " continues from the cluster state as it was at "
                         + from.written()
                         + ". A site that is running but unreachable from here will be fenced.");
-        findings.say(summary("The cluster state of " + from.written(), state), counts(state));
-        RecoveryCertIssuer made = newKeys(state);
-        NodeConfig config = home.write(keys, made.enrolment(), state, settings());
-        var _ = rebuild(config, state, BRIEF, amendment::takes);
-        amendment.apply(
-                new StateCommand.PutResource(made.listed(state, id()), StateCommand.ANY_VERSION));
-        amendment.apply(
-                new StateCommand.PutResource(made.revocation().toResource(id()), StateCommand.NEW));
+        report.addResult(summary("The cluster state of " + from.written(), state), counts(state));
+        RecoveryCertIssuer issuer = newIssuer(state);
+        NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
+        var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, rollForward::addBackup);
+        rollForward.apply(
+                new StateCommand.PutResource(
+                        issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION));
+        rollForward.apply(
+                new StateCommand.PutResource(
+                        issuer.revocation().toResource(newId()), StateCommand.NEW));
         Epoch promise =
-                RecoveryPlan.leap(
+                RecoveryPlan.leapEpoch(
                         Collections.max(
                                 List.of(
-                                        highest(),
+                                        highestPromise(),
                                         from.promise(),
-                                        wish.above().orElse(from.promise()))),
+                                        request.aboveEpoch().orElse(from.promise()))),
                         site,
                         random);
         // Save the promise in the store first, so that a later recovery from it picks a higher
@@ -481,13 +499,13 @@ final class NodeRecovery {
                 new StateBackupFile(
                                 from.node(), from.written(), promise, from.settings(), from.tail())
                         .write(store.orElseThrow(), keys.clusterKey().getPrivate(), random);
-        standBy(config, amendment.tail(), promise);
-        PostRecoveryFailover.order(config.data(), promise, wish.operator(), reason());
+        initStandby(config, rollForward.tail(), promise);
+        PostRecoveryFailover.writeOrder(config.data(), promise, request.operator(), reason());
         Instant until =
                 clock.instant()
                         .plus(config.collection().undelete())
                         .truncatedTo(ChronoUnit.SECONDS);
-        findings.say(
+        report.addResult(
                 "It takes over above epoch "
                         + promise
                         + " once it runs. Holds, revocations and other changes made after "
@@ -502,60 +520,61 @@ final class NodeRecovery {
                         promise.toString(),
                         "nothingExpiresBefore",
                         until.toString()));
-        finish(home, Optional.of(made), state);
-        if (move.isPresent() && mbr.has(Site.DR)) {
-            findings.next(
+        finish(staging, Optional.of(issuer), state);
+        if (hostChange.isPresent() && mbr.has(Site.DR)) {
+            report.addNextStep(
                     "site "
                             + site.peer().word()
                             + " may not know the new address. Once this node is active, take its mbr.json there:"
                             + " recover with it; or stop the node that has survived, and replace its mbr.json");
         }
         if (mbr.nodes(site).size() > 1) {
-            findings.next(
+            report.addNextStep(
                     "it waits for a majority of its site. Start the other nodes; on each that is lost: holdfast recover --mbr FILE");
         }
     }
 
-    private void follow(
-            RecoveryStagingFolder home, SurvivingNodeClient others, NodeDescription first)
+    private void followRecoveredNode(
+            RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription first)
             throws IOException, ConfigException {
-        LogTail tail = others.record(first);
+        LogTail tail = survivors.readState(first);
         ClusterState state = tail.materialize();
-        if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.LEAP) {
+        if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.MIN_EPOCH_LEAP) {
             throw RecoveryPlan.refused(
-                    self,
+                    nodeId,
                     "node " + first.node() + " is in the middle of a failover",
                     "Repeat it in a minute.");
         }
-        NodeConfig config = home.write(keys, newKeys(state).enrolment(), state, settings());
+        NodeConfig config = staging.write(keys, newIssuer(state).nodeIssuer(), state, settings());
         if (store.isPresent()) {
             var _ =
-                    rebuild(
+                    rebuildCatalog(
                             config,
                             state,
-                            BRIEF,
+                            VERIFY_TIMEOUT,
                             found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
         }
-        standBy(config, tail, highest());
-        findings.say(
+        initStandby(config, tail, highestPromise());
+        report.addResult(
                 summary("The cluster state that node " + first.node() + " has recovered", state),
                 counts(state));
-        finish(home, Optional.empty(), state);
+        finish(staging, Optional.empty(), state);
     }
 
     /** Sets the node up as a standby member whose state a failover may use. */
-    private static void standBy(NodeConfig config, LogTail tail, Epoch promise) throws IOException {
+    private static void initStandby(NodeConfig config, LogTail tail, Epoch promise)
+            throws IOException {
         Path raft = config.data().resolve("raft");
         var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
         PromotionEligibilityTracker.of(raft).admit();
-        PostRecoveryFailover.keep(config.data(), tail);
-        stand(config, "STANDBY", tail, promise);
+        PostRecoveryFailover.saveTail(config.data(), tail);
+        writeRoleAndPromise(config, "STANDBY", tail, promise);
     }
 
     // Shared steps
 
-    private static void stand(NodeConfig config, String role, LogTail tail, Epoch promise)
-            throws IOException {
+    private static void writeRoleAndPromise(
+            NodeConfig config, String role, LogTail tail, Epoch promise) throws IOException {
         Epoch epoch = tail.materialize().epoch();
         new SiteRoleFile(role, epoch, tail.lineage()).write(config.roleFile());
         EpochGuard.create(
@@ -563,76 +582,80 @@ final class NodeRecovery {
     }
 
     /** Rebuilds the catalog from the store, and returns {@link CatalogRebuild#hasAllExpectedBackups}. */
-    private boolean rebuild(
+    private boolean rebuildCatalog(
             NodeConfig config,
             ClusterState state,
-            Duration eachClient,
+            Duration timeoutPerClient,
             CatalogRebuild.Visitor visitor)
             throws IOException, ConfigException {
         Path folder = store.orElseThrow();
-        findings.progress("Reading the indexes of " + folder);
+        report.progress("Reading the indexes of " + folder);
         try (StoreReader reader = new StoreReader(folder);
-                CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.database(config))) {
+                CatalogDatabase catalog =
+                        CatalogDatabase.open(CatalogLocation.databaseConfig(config))) {
             new NodeStoreBinding(config)
                     .remember(FolderChunkStore.findIncarnation(folder).orElseThrow());
             CatalogRebuild rebuild =
-                    new CatalogRebuild(reader, config.node(), state, findings)
-                            .provingEachClientFor(eachClient);
-            rebuild.into(catalog, CatalogRebuild.rowsOf(config, state), visitor);
-            return rebuild.hasAllAwaited();
+                    new CatalogRebuild(reader, config.node(), state, report)
+                            .withVerifyTimeout(timeoutPerClient);
+            rebuild.rebuildInto(catalog, CatalogRebuild.rowFilter(config, state), visitor);
+            return rebuild.hasAllExpectedBackups();
         }
     }
 
     private void finish(
-            RecoveryStagingFolder home, Optional<RecoveryCertIssuer> made, ClusterState state)
+            RecoveryStagingFolder staging, Optional<RecoveryCertIssuer> issuer, ClusterState state)
             throws IOException {
         Optional<Path> context =
-                made.isEmpty() ? Optional.empty() : Optional.of(operator(made.get(), state));
-        Path config = home.finish(store);
-        findings.say(
+                issuer.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(writeOperatorFolder(issuer.get(), state));
+        Path config = staging.finish(store);
+        report.addResult(
                 "Its folder is " + config.getParent() + ".", Map.of("config", config.toString()));
-        findings.next("holdfast server --config " + config);
+        report.addNextStep("holdfast server --config " + config);
         context.ifPresent(file -> {
-            findings.say(
-                    "Operator " + wish.operator() + " has the folder " + file.getParent() + ".",
+            report.addResult(
+                    "Operator " + request.operator() + " has the folder " + file.getParent() + ".",
                     Map.of("context", file.toString()));
-            findings.next("holdfast status --context " + file);
+            report.addNextStep("holdfast status --context " + file);
         });
-        move.ifPresent(to -> to.report(state));
+        hostChange.ifPresent(to -> to.report(state));
         // Alert secrets were sealed for the node's lost key.
         state.resources(Resource.Type.ALERT).stream()
                 .map(VersionedResource::resource)
                 .filter(alert -> AlertResource.of(alert).needsSecret())
                 .forEach(alert ->
-                        findings.next(
+                        report.addNextStep(
                                 "this node cannot send an alert without its secret: "
                                         + AlertSecretCipher.advice(alert.name())));
     }
 
     /** Writes a new operator folder, next to any that has survived, and returns its context file. */
-    private Path operator(RecoveryCertIssuer made, ClusterState state) throws IOException {
-        Path folder = wish.folder().resolve("operator");
+    private Path writeOperatorFolder(RecoveryCertIssuer issuer, ClusterState state)
+            throws IOException {
+        Path folder = request.folder().resolve("operator");
         for (int n = 2; ClusterFolderLayout.isOccupied(folder); n++) {
-            folder = wish.folder().resolve("operator-" + n);
+            folder = request.folder().resolve("operator-" + n);
         }
         return keys.writeOperator(
                 folder,
                 state.mbr().orElseThrow(),
-                wish.operator(),
-                made.credentials(),
-                domains(keys, state, findings));
+                request.operator(),
+                issuer.credentials(),
+                unlockDomains(keys, state, report));
     }
 
     /** Unlocks the keys of each dedup domain, and reports those that the passphrase does not open. */
-    static Map<UUID, UnlockedDomainKeys> domains(
-            UnlockedMbr keys, ClusterState state, RecoveryReport findings) {
+    static Map<UUID, UnlockedDomainKeys> unlockDomains(
+            UnlockedMbr keys, ClusterState state, RecoveryReport report) {
         Map<UUID, UnlockedDomainKeys> opened = new HashMap<>();
         for (VersionedResource resource : state.resources(Resource.Type.DOMAIN_KEY)) {
             DomainKeyResource key = DomainKeyResource.of(resource.resource());
             try {
                 opened.put(key.domain(), keys.open(key));
             } catch (WrongPassphrase | IOException e) {
-                findings.problem(
+                report.addProblem(
                         "This passphrase does not open key "
                                 + key.name()
                                 + ": its backups need their own clients' agents, or its own passphrase.");
@@ -641,11 +664,11 @@ final class NodeRecovery {
         return opened;
     }
 
-    static String summary(String which, ClusterState state) {
+    static String summary(String label, ClusterState state) {
         Map<String, Integer> counts = counts(state);
         return "%s, epoch %s, has %s among %s, %s and %s."
                 .formatted(
-                        which,
+                        label,
                         state.epoch(),
                         Counts.of(counts.getOrDefault("clients", 0), "client"),
                         Counts.of(counts.getOrDefault("resources", 0), "resource"),
@@ -665,31 +688,33 @@ final class NodeRecovery {
                 state.resources(Resource.Type.REVOCATION).size());
     }
 
-    private RecoveryCertIssuer newKeys(ClusterState state) throws IOException {
-        Set<String> lost = new TreeSet<>(wish.lost());
-        lost.add(self);
-        return new RecoveryCertIssuer(keys, state, wish.operator(), lost, clock);
+    private RecoveryCertIssuer newIssuer(ClusterState state) throws IOException {
+        Set<String> lost = new TreeSet<>(request.lostNodes());
+        lost.add(nodeId);
+        return new RecoveryCertIssuer(keys, state, request.operator(), lost, clock);
     }
 
-    private StateRollForward amendment(LogTail tail) {
-        return new StateRollForward(tail, clock.instant(), this::id, findings::problem);
+    private StateRollForward rollForward(LogTail tail) {
+        return new StateRollForward(tail, clock.instant(), this::newId, report::addProblem);
     }
 
-    private Epoch highest() {
-        return answers.stream()
+    private Epoch highestPromise() {
+        return peerDescriptions.stream()
                 .flatMap(answer -> answer.promise().stream())
                 .reduce(mbr.epoch(), BinaryOperator.maxBy(Epoch::compareTo));
     }
 
     private String settings() {
-        return copy.map(StateBackupFile::settings).orElse("");
+        return stateBackup.map(StateBackupFile::settings).orElse("");
     }
 
     private String reason() {
-        return "recovery of node " + self + (wish.reason().isEmpty() ? "" : ": " + wish.reason());
+        return "recovery of node "
+                + nodeId
+                + (request.reason().isEmpty() ? "" : ": " + request.reason());
     }
 
-    private UUID id() {
+    private UUID newId() {
         return Uuid7.of(clock.millis(), random);
     }
 }

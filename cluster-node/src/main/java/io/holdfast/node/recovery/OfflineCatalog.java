@@ -34,14 +34,13 @@ import java.util.Optional;
 final class OfflineCatalog implements AutoCloseable {
     private final NodeConfig node;
     private final NodeConfig.Catalog catalog;
-    private final RecoveryReport findings;
+    private final RecoveryReport report;
     private final InstantSource clock;
-    private final ServerSocket port;
+    private final ServerSocket portLock;
 
-    OfflineCatalog(NodeConfig node, RecoveryReport findings, InstantSource clock)
-            throws IOException {
+    OfflineCatalog(NodeConfig node, RecoveryReport report, InstantSource clock) throws IOException {
         this.node = node;
-        this.findings = findings;
+        this.report = report;
         this.clock = clock;
         this.catalog =
                 node.catalog()
@@ -61,11 +60,12 @@ final class OfflineCatalog implements AutoCloseable {
                     "Run this as that user: runuser -u " + owner + " -- ...");
         }
         int number = node.listen().catalog().orElseThrow();
-        this.port = new ServerSocket();
+        this.portLock = new ServerSocket();
         try {
-            port.bind(new InetSocketAddress(BindAddressChooser.host(node.listen().host()), number));
+            portLock.bind(
+                    new InetSocketAddress(BindAddressChooser.host(node.listen().host()), number));
         } catch (IOException e) {
-            port.close();
+            portLock.close();
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Nothing was done: "
@@ -77,40 +77,40 @@ final class OfflineCatalog implements AutoCloseable {
         }
     }
 
-    void rebuild(Path store, boolean anew) throws IOException {
-        if (anew && catalog.mariaDb().isPresent()) {
+    void rebuild(Path store, boolean fromScratch) throws IOException {
+        if (fromScratch && catalog.mariaDb().isPresent()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "--anew does not work with a MariaDB database.",
                     "Name an empty one in " + node.file() + ", and omit --anew.");
         }
-        findings.progress("Reading the indexes of " + store);
+        report.progress("Reading the indexes of " + store);
         try (StoreReader reader = new StoreReader(store)) {
             Optional<StateBackupFile> copy =
                     StateBackupFile.read(
                             store,
                             ClusterFolderLayout.readClusterKey(node.identity()),
-                            findings::problem);
+                            report::addProblem);
             if (copy.isEmpty()) {
-                findings.problem(
+                report.addProblem(
                         "Store "
                                 + store
                                 + " has no copy of the cluster state: what failed jobs left is listed, too.");
             }
-            if (anew) {
+            if (fromScratch) {
                 setAside();
             }
             try (CatalogDatabase database = CatalogLocation.open(node)) {
                 ClusterState state =
                         copy.map(c -> c.tail().materialize()).orElse(ClusterState.empty());
-                new CatalogRebuild(reader, node.node(), state, findings)
-                        .into(
+                new CatalogRebuild(reader, node.node(), state, report)
+                        .rebuildInto(
                                 database,
-                                CatalogRebuild.rowsOf(node, state),
+                                CatalogRebuild.rowFilter(node, state),
                                 found -> found.kind() != CatalogRowBuilder.Kind.RUNNING);
             }
         }
-        findings.next("holdfast server --config " + node.file());
+        report.addNextStep("holdfast server --config " + node.file());
     }
 
     void move(Optional<NodeConfig.MariaDb> to) throws IOException, ConfigException {
@@ -133,20 +133,20 @@ final class OfflineCatalog implements AutoCloseable {
                                 new NodeConfig.Catalog(catalog.name(), to))
                         .getBytes(StandardCharsets.UTF_8));
         try {
-            CatalogDatabaseConfig target = CatalogLocation.database(NodeConfig.load(next));
+            CatalogDatabaseConfig target = CatalogLocation.databaseConfig(NodeConfig.load(next));
             if (to.isEmpty()) {
                 setAside();
             }
             Map<String, Long> rows =
                     CatalogDatabaseCopier.move(
-                            CatalogLocation.database(node),
+                            CatalogLocation.databaseConfig(node),
                             target,
-                            findings::progress,
+                            report::progress,
                             () -> {
                                 Files.move(next, node.file(), StandardCopyOption.ATOMIC_MOVE);
                                 DurableFile.syncParent(node.file());
                             });
-            findings.say(
+            report.addResult(
                     "Catalog %s is in %s now: %d backups, %d rows in all, each read back and compared. The old database is no longer used."
                             .formatted(
                                     catalog.name(),
@@ -157,7 +157,7 @@ final class OfflineCatalog implements AutoCloseable {
         } finally {
             Files.deleteIfExists(next);
         }
-        findings.next("holdfast server --config " + node.file());
+        report.addNextStep("holdfast server --config " + node.file());
     }
 
     /**
@@ -173,7 +173,7 @@ final class OfflineCatalog implements AutoCloseable {
             }
         }
         if (Files.exists(aside)) {
-            findings.say(
+            report.addResult(
                     "The SQLite database that was there is set aside in " + aside + ".",
                     Map.of("setAside", aside.toString()));
         }
@@ -181,6 +181,6 @@ final class OfflineCatalog implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        port.close();
+        portLock.close();
     }
 }

@@ -44,16 +44,16 @@ import java.util.function.Function;
  */
 final class RecoveryCertIssuer {
     /** Nodes tolerate five minutes of clock skew for revocations and certificate start times. Each gets half of that margin. */
-    private static final Duration BACK = CertificateAuthority.EARLY.dividedBy(2);
+    private static final Duration REVOCATION_BACKDATE = CertificateAuthority.EARLY.dividedBy(2);
 
     private final UnlockedMbr keys;
     private final InstantSource clock;
-    private final Map<String, Instant> revoked = new HashMap<>();
+    private final Map<String, Instant> revokedUntil = new HashMap<>();
     private final RevocationLookup revocations =
-            subject -> Optional.ofNullable(revoked.get(subject));
+            subject -> Optional.ofNullable(revokedUntil.get(subject));
     private final MemberCredentials credentials;
     private final TlsMaterial operator;
-    private final Revocation ofLost;
+    private final Revocation lostNodesRevocation;
 
     RecoveryCertIssuer(
             UnlockedMbr keys,
@@ -65,7 +65,7 @@ final class RecoveryCertIssuer {
         requireCurrentCa(keys, state, clock);
         this.keys = keys;
         this.clock = clock;
-        revocationsIn(state, keys, clock).forEach(this::note);
+        revocationsIn(state, keys, clock).forEach(this::addRevocation);
         this.credentials =
                 keys.members()
                         .enrol(
@@ -77,14 +77,14 @@ final class RecoveryCertIssuer {
                                 ClusterFolderCreator.MEMBER_VALIDITY,
                                 List.of());
         this.operator = keys.identity(credentials);
-        this.ofLost =
+        this.lostNodesRevocation =
                 Revocation.sign(
                         operator,
                         lostNodes.stream()
                                 .flatMap(node -> NodeCredentialIssuer.subjects(node).stream())
                                 .toList(),
-                        InstantSource.offset(clock, BACK.negated()));
-        note(ofLost);
+                        InstantSource.offset(clock, REVOCATION_BACKDATE.negated()));
+        addRevocation(lostNodesRevocation);
     }
 
     private static List<Revocation> revocationsIn(
@@ -111,24 +111,27 @@ final class RecoveryCertIssuer {
         } catch (CertificateException e) {
             throw new IOException("The CA in the MBR has no name. Use another copy of the MBR.", e);
         }
-        for (Revocation one : revocationsIn(state, keys, clock)) {
-            if (one.subjects().contains(subject)
-                    && !ca.getNotBefore().toInstant().isAfter(one.until())) {
+        for (Revocation revocation : revocationsIn(state, keys, clock)) {
+            if (revocation.subjects().contains(subject)
+                    && !ca.getNotBefore().toInstant().isAfter(revocation.until())) {
                 throw new ApiException(
                         ApiException.Kind.FAILED,
                         "This MBR is outdated: the keys were rotated at "
-                                + one.until()
+                                + revocation.until()
                                 + ", which revoked its CA. Nothing was recovered.",
                         "Use the MBR that the store carries: give --store DIR and the current passphrase, without --mbr.");
             }
         }
     }
 
-    private void note(Revocation one) {
-        one.subjects()
+    private void addRevocation(Revocation revocation) {
+        revocation
+                .subjects()
                 .forEach(subject ->
-                        revoked.merge(
-                                subject, one.until(), BinaryOperator.maxBy(Instant::compareTo)));
+                        revokedUntil.merge(
+                                subject,
+                                revocation.until(),
+                                BinaryOperator.maxBy(Instant::compareTo)));
     }
 
     MemberCredentials credentials() {
@@ -139,21 +142,21 @@ final class RecoveryCertIssuer {
         return operator;
     }
 
-    NodeCredentialIssuer enrolment() {
+    NodeCredentialIssuer nodeIssuer() {
         return new NodeCredentialIssuer(keys.members(), revocations, clock);
     }
 
     /** Returns the revocation of the lost machines' certificates. */
     RevocationResource revocation() {
         return new RevocationResource(
-                ofLost.subjects().getFirst() + " " + ofLost.until(),
-                ofLost.text(),
+                lostNodesRevocation.subjects().getFirst() + " " + lostNodesRevocation.until(),
+                lostNodesRevocation.text(),
                 operator.identity().id(),
                 "replaced by a recovery");
     }
 
     /** Returns the operator's resource, reusing the id of an existing operator with that name. */
-    Resource listed(ClusterState state, UUID fresh) {
+    Resource operatorResource(ClusterState state, UUID newId) {
         String name = operator.identity().id();
         return new OperatorResource(
                         name,
@@ -162,11 +165,11 @@ final class RecoveryCertIssuer {
                 .toResource(
                         state.resource(Resource.Type.OPERATOR, name)
                                 .map(r -> r.resource().id())
-                                .orElse(fresh));
+                                .orElse(newId));
     }
 
     /** Calls a node as the operator. */
-    <T> T ask(NodeAddress node, Function<NodeApi, T> call) {
+    <T> T callAsOperator(NodeAddress node, Function<NodeApi, T> call) {
         try (HttpClient pool = TlsIdentity.pool(operator)) {
             return call.apply(RestClient.of(pool, new TlsIdentity(operator), node.rest()).api());
         }

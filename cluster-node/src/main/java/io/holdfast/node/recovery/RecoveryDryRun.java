@@ -50,66 +50,68 @@ import java.util.UUID;
  * No key is written to a disk, and the sandbox uses a rehearsal identity, which production refuses. Single use.
  */
 final class RecoveryDryRun {
-    private static final int PROGRESS_BYTES = 8 << 20;
+    private static final int PROGRESS_STEP_BYTES = 8 << 20;
 
     private final UnlockedMbr keys;
-    private final RecoveryReport findings;
+    private final RecoveryReport report;
     private final InstantSource clock;
     private final SecureRandom random;
-    private long opened;
-    private long bytes;
+    private long openedBackups;
+    private long bytesRead;
 
     private record Sample(CatalogRow row, Reference root) {}
 
     RecoveryDryRun(
-            UnlockedMbr keys, RecoveryReport findings, InstantSource clock, SecureRandom random) {
+            UnlockedMbr keys, RecoveryReport report, InstantSource clock, SecureRandom random) {
         this.keys = keys;
-        this.findings = findings;
+        this.report = report;
         this.clock = clock;
         this.random = random;
     }
 
     void run(Optional<Path> store, int samples) throws IOException, InterruptedException {
-        findings.say(
+        report.addResult(
                 "The passphrase opens the keys in the MBR of cluster " + keys.mbr().name() + ".",
                 Map.of("cluster", keys.mbr().name()));
         Path sandbox = Files.createTempDirectory("holdfast-verify-mbr-");
         try {
             LogTail tail =
-                    store.isPresent() ? fromStore(store.get(), samples, sandbox) : fromNodes();
+                    store.isPresent()
+                            ? readStateFromStore(store.get(), samples, sandbox)
+                            : readStateFromNodes();
             Mbr now = tail.materialize().mbr().orElseThrow();
             if (keys.mbr().isOlderThan(now) && !keys.mbr().sites().equals(now.sites())) {
-                findings.problem(
+                report.addProblem(
                         "The cluster's nodes are "
                                 + MbrNodeBootstrap.shown(now.others(""))
                                 + " now, and this MBR lists others. Keep a new copy of a node's mbr.json.");
             }
-            findings.progress("Taking over in the sandbox");
+            report.progress("Taking over in the sandbox");
             String node = now.nodes(now.activeSite()).getFirst().id();
             Epoch epoch =
                     StandaloneSandbox.takeOver(
                             sandbox,
                             tail,
-                            RecoveryPlan.leap(now.epoch(), now.activeSite(), random),
+                            RecoveryPlan.leapEpoch(now.epoch(), now.activeSite(), random),
                             keys.identity(PeerIdentity.REHEARSAL, node, clock.instant()),
                             clock,
                             random);
-            findings.say(
+            report.addResult(
                     "With a new certificate, a sandbox took over from that state and committed a write.",
                     Map.of("sandboxEpoch", epoch.toString()));
         } finally {
             ClusterFolderLayout.delete(sandbox);
         }
-        findings.say(
-                findings.isClean() ? "PASSED" : "FAILED", Map.of("passed", findings.isClean()));
+        report.addResult(
+                report.isClean() ? "PASSED" : "FAILED", Map.of("passed", report.isClean()));
     }
 
-    private LogTail fromNodes() throws IOException {
+    private LogTail readStateFromNodes() throws IOException {
         List<NodeAddress> nodes = keys.mbr().others("");
-        findings.progress("Asking the nodes");
-        try (SurvivingNodeClient others =
+        report.progress("Asking the nodes");
+        try (SurvivingNodeClient survivors =
                 new SurvivingNodeClient(keys, nodes.getFirst().id(), clock)) {
-            List<NodeDescription> answers = others.ask(nodes);
+            List<NodeDescription> answers = survivors.describeRunning(nodes);
             NodeDescription newest =
                     answers.stream()
                             .filter(d -> d.epoch().isPresent())
@@ -124,71 +126,72 @@ final class RecoveryDryRun {
                                                     + MbrNodeBootstrap.shown(nodes)
                                                     + " answers with the cluster state.",
                                             "Name a store with --store."));
-            LogTail tail = others.record(newest);
-            StateQueries lookup = StateQueries.in(tail.materialize());
-            if (!lookup.mbr().has(Site.DR)) {
+            LogTail tail = survivors.readState(newest);
+            StateQueries queries = StateQueries.of(tail.materialize());
+            if (!queries.mbr().has(Site.DR)) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
                         "Cluster "
-                                + lookup.mbr().name()
+                                + queries.mbr().name()
                                 + " has one site: when that is lost, it can only be recovered from a store.",
                         "Name it with --store.");
             }
-            findings.say(
+            report.addResult(
                     NodeRecovery.summary(
-                            "The cluster state of node " + newest.node(), lookup.state()),
-                    NodeRecovery.counts(lookup.state()));
-            var _ = NodeRecovery.domains(keys, lookup.state(), findings);
+                            "The cluster state of node " + newest.node(), queries.state()),
+                    NodeRecovery.counts(queries.state()));
+            var _ = NodeRecovery.unlockDomains(keys, queries.state(), report);
             Map<String, Long> listed = new TreeMap<>();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                for (Endpoint at : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
-                    catalog(others, answers, at)
+                for (Endpoint at :
+                        NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
+                    catalogStatus(survivors, answers, at)
                             .ifPresent(status -> listed.put(at.toString(), status.pieces()));
                 }
             }
             listed.forEach((at, pieces) ->
-                    findings.say(
+                    report.addResult(
                             "Catalog " + at + " opens, and lists " + pieces + " backups.",
                             Map.of()));
-            findings.say("No backup was read: that needs --store.", Map.of("catalogs", listed));
+            report.addResult("No backup was read: that needs --store.", Map.of("catalogs", listed));
             return tail;
         }
     }
 
-    private Optional<CatalogStatus> catalog(
-            SurvivingNodeClient others, List<NodeDescription> answers, Endpoint at) {
+    private Optional<CatalogStatus> catalogStatus(
+            SurvivingNodeClient survivors, List<NodeDescription> answers, Endpoint at) {
         String why = "its node does not answer";
         for (NodeDescription answer : answers) {
             try {
-                if (others.address(answer).host().equals(at.host())) {
-                    return Optional.of(others.catalog(answer, at));
+                if (survivors.address(answer).host().equals(at.host())) {
+                    return Optional.of(survivors.catalogStatus(answer, at));
                 }
             } catch (RemoteException e) {
                 why = String.valueOf(e.getMessage());
             }
         }
-        findings.problem("Catalog " + at + " does not open: " + why);
+        report.addProblem("Catalog " + at + " does not open: " + why);
         return Optional.empty();
     }
 
-    private LogTail fromStore(Path folder, int samples, Path sandbox) throws IOException {
-        StateBackupFile copy = NodeRecovery.copyIn(folder, keys, findings);
+    private LogTail readStateFromStore(Path folder, int samples, Path sandbox) throws IOException {
+        StateBackupFile copy = NodeRecovery.readStateBackup(folder, keys, report);
         ClusterState state = copy.tail().materialize();
         RecoveryCertIssuer.requireCurrentCa(keys, state, clock);
-        findings.say(
+        report.addResult(
                 NodeRecovery.summary("The cluster state of " + copy.written(), state),
                 NodeRecovery.counts(state));
-        Map<UUID, UnlockedDomainKeys> domains = NodeRecovery.domains(keys, state, findings);
-        StateRollForward amendment =
+        Map<UUID, UnlockedDomainKeys> domains = NodeRecovery.unlockDomains(keys, state, report);
+        StateRollForward rollForward =
                 new StateRollForward(
-                        copy.tail(), clock.instant(), UUID::randomUUID, findings::problem);
+                        copy.tail(), clock.instant(), UUID::randomUUID, report::addProblem);
         Deque<Sample> newest = new ArrayDeque<>();
-        findings.progress("Reading the indexes of " + folder);
+        report.progress("Reading the indexes of " + folder);
         try (StoreReader store = new StoreReader(folder);
                 CatalogDatabase catalog =
                         CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
-            new CatalogRebuild(store, copy.node(), state, findings)
-                    .into(
+            new CatalogRebuild(store, copy.node(), state, report)
+                    .rebuildInto(
                             catalog,
                             _ -> true,
                             found -> {
@@ -198,41 +201,41 @@ final class RecoveryDryRun {
                                 if (newest.size() > samples) {
                                     newest.removeFirst();
                                 }
-                                return amendment.takes(found);
+                                return rollForward.addBackup(found);
                             });
             int read = 0;
             for (Sample sample : newest) {
                 read += read(store, sample) ? 1 : 0;
             }
-            findings.say(
+            report.addResult(
                     "The passphrase opens "
-                            + opened
+                            + openedBackups
                             + " of them; "
                             + read
                             + " were read in full ("
-                            + Sizes.of(bytes)
+                            + Sizes.of(bytesRead)
                             + ").",
                     Map.of(
                             "recordOf",
                             copy.written().toString(),
                             "opened",
-                            opened,
+                            openedBackups,
                             "read",
                             read,
                             "bytesRead",
-                            bytes));
+                            bytesRead));
         }
-        return amendment.tail();
+        return rollForward.tail();
     }
 
     private Optional<Sample> open(CatalogRowBuilder.Found found, UnlockedDomainKeys domain) {
         try {
             Reference root = found.header().recover(domain.recoveryKey().privateKey());
-            opened++;
+            openedBackups++;
             return Optional.of(new Sample(found.row(), root));
         } catch (WrongKey | FormatException e) {
-            findings.problem(
-                    CatalogRebuild.named(found.row()) + " does not open: " + e.getMessage());
+            report.addProblem(
+                    CatalogRebuild.describe(found.row()) + " does not open: " + e.getMessage());
             return Optional.empty();
         }
     }
@@ -243,19 +246,20 @@ final class RecoveryDryRun {
             store.openAll(
                     sample.root(),
                     more -> {
-                        if (bytes / PROGRESS_BYTES != (bytes + more) / PROGRESS_BYTES) {
-                            findings.progress(
+                        if (bytesRead / PROGRESS_STEP_BYTES
+                                != (bytesRead + more) / PROGRESS_STEP_BYTES) {
+                            report.progress(
                                     "Reading backup "
                                             + sample.row().piece()
                                             + ": "
-                                            + Sizes.of(bytes));
+                                            + Sizes.of(bytesRead));
                         }
-                        bytes += more;
+                        bytesRead += more;
                     });
             return true;
         } catch (IOException | FormatException e) {
-            findings.problem(
-                    CatalogRebuild.named(sample.row()) + " cannot be read: " + ErrorText.of(e));
+            report.addProblem(
+                    CatalogRebuild.describe(sample.row()) + " cannot be read: " + ErrorText.of(e));
             return false;
         }
     }

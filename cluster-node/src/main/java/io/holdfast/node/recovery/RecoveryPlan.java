@@ -24,14 +24,14 @@ import java.util.stream.Collectors;
  * anything else                                      ALONE      from a store's copy, in an epoch far above
  * </pre>
  *
- * @param with the running node to recover from; empty for ALONE
+ * @param peer the running node to recover from; empty for ALONE
  */
-record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
+record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
     /**
      * The minimum epoch increase when a node recovers alone. Its copy may have missed changes of the active site, each using
      * one or two epoch numbers. Agents reject an increase above {@link Epoch#MAX_LEAP}.
      */
-    static final int LEAP = 100;
+    static final int MIN_EPOCH_LEAP = 100;
 
     enum Strategy {
         JOIN,
@@ -47,12 +47,13 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
      * @param lost other nodes of its site whose disks are lost
      * @throws ApiException if no strategy is currently safe
      */
-    static RecoveryPlan of(Mbr mbr, String self, List<NodeDescription> answers, Set<String> lost) {
-        Site site = mbr.siteOf(self).orElseThrow();
+    static RecoveryPlan of(
+            Mbr mbr, String nodeId, List<NodeDescription> answers, Set<String> lost) {
+        Site site = mbr.siteOf(nodeId).orElseThrow();
         Set<String> silent =
                 mbr.nodes(site).stream()
                         .map(NodeAddress::id)
-                        .filter(id -> !id.equals(self))
+                        .filter(id -> !id.equals(nodeId))
                         .collect(Collectors.toCollection(TreeSet::new));
         answers.forEach(answer -> silent.remove(answer.node()));
         if (!silent.containsAll(lost)) {
@@ -69,33 +70,34 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
         }
         silent.removeAll(lost);
         RecoveryPlan plan = choose(mbr, site, answers);
-        if (!silent.isEmpty() && (plan.way == Strategy.JOIN || plan.way == Strategy.FAIL_OVER)) {
+        if (!silent.isEmpty()
+                && (plan.strategy == Strategy.JOIN || plan.strategy == Strategy.FAIL_OVER)) {
             throw refused(
-                    self,
+                    nodeId,
                     String.join(", ", silent)
                             + " of its site does not answer, and may have counted its lost vote in a failover",
                     "Start it first; or, if it is lost, too, add --lost "
                             + String.join(" --lost ", silent)
                             + ".");
         }
-        if (plan.way == Strategy.FAIL_OVER
-                && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.with.orElseThrow().state())) {
-            NodeDescription other = plan.with.orElseThrow();
+        if (plan.strategy == Strategy.FAIL_OVER
+                && !Set.of("STANDBY", "AWAIT_CONFIRM").contains(plan.peer.orElseThrow().state())) {
+            NodeDescription other = plan.peer.orElseThrow();
             throw refused(
-                    self,
+                    nodeId,
                     "there is no leader, and node " + other.node() + " is " + other.state(),
                     "Repeat it in a minute. If it stays so, stop that site, and recover from a store.");
         }
-        if (plan.way != Strategy.JOIN
-                && mbr.node(self).filter(NodeAddress::isStorageNode).isPresent()) {
+        if (plan.strategy != Strategy.JOIN
+                && mbr.node(nodeId).filter(NodeAddress::isStorageNode).isPresent()) {
             throw refused(
-                    self,
+                    nodeId,
                     "it is a storage node, and no site is active",
                     "Recover the first node of a site first.");
         }
-        if (plan.way == Strategy.ALONE && site == Site.WITNESS) {
+        if (plan.strategy == Strategy.ALONE && site == Site.WITNESS) {
             throw refused(
-                    self,
+                    nodeId,
                     "it is the witness, and no site is active",
                     "Recover a node with a store first.");
         }
@@ -134,7 +136,7 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
                                         && d.epoch().isEmpty())
                         .filter(d ->
                                 d.promise()
-                                        .filter(p -> p.n() > LEAP && p.site() == site)
+                                        .filter(p -> p.n() > MIN_EPOCH_LEAP && p.site() == site)
                                         .isPresent())
                         .findFirst();
         return new RecoveryPlan(waiting.isPresent() ? Strategy.FOLLOW : Strategy.ALONE, waiting);
@@ -144,14 +146,14 @@ record RecoveryPlan(Strategy way, Optional<NodeDescription> with) {
      * Returns the epoch to promise when recovering alone. It is randomized so that two recoveries from copies of one store
      * differ.
      */
-    static Epoch leap(Epoch highest, Site site, RandomGenerator random) {
-        return new Epoch(highest.n() + LEAP + random.nextInt(LEAP), site);
+    static Epoch leapEpoch(Epoch highest, Site site, RandomGenerator random) {
+        return new Epoch(highest.n() + MIN_EPOCH_LEAP + random.nextInt(MIN_EPOCH_LEAP), site);
     }
 
-    static ApiException refused(String node, String why, String next) {
+    static ApiException refused(String node, String reason, String hint) {
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Node " + node + " is not recovered: " + why + ".",
-                next);
+                "Node " + node + " is not recovered: " + reason + ".",
+                hint);
     }
 }

@@ -37,46 +37,46 @@ import java.util.stream.Stream;
  * mounted disks.
  */
 final class RecoveryStagingFolder implements AutoCloseable {
-    private static final String CONFIG = "node.yml";
+    private static final String CONFIG_FILE = "node.yml";
 
-    private final String node;
-    private final Path home;
-    private final Path draft;
+    private final String nodeId;
+    private final Path nodeFolder;
+    private final Path staging;
 
     /** @throws ApiException if the folder contains files, since a recovery overwrites nothing */
-    RecoveryStagingFolder(Path folder, String node) throws IOException {
-        this.node = node;
-        this.home = ClusterFolderLayout.node(folder, node);
-        this.draft = home.resolve("recovering");
-        requireBare(home);
-        ClusterFolderLayout.delete(draft);
+    RecoveryStagingFolder(Path folder, String nodeId) throws IOException {
+        this.nodeId = nodeId;
+        this.nodeFolder = ClusterFolderLayout.node(folder, nodeId);
+        this.staging = nodeFolder.resolve("recovering");
+        requireNoFiles(nodeFolder);
+        ClusterFolderLayout.delete(staging);
     }
 
-    static Path store(Path folder, String node) {
-        return ClusterFolderLayout.node(folder, node).resolve("data/store");
+    static Path storePath(Path folder, String nodeId) {
+        return ClusterFolderLayout.node(folder, nodeId).resolve("data/store");
     }
 
-    private void requireBare(Path path) throws IOException {
+    private void requireNoFiles(Path path) throws IOException {
         if (Files.notExists(path)
-                || path.equals(draft)
-                || path.equals(home.resolve("data/store"))
+                || path.equals(staging)
+                || path.equals(nodeFolder.resolve("data/store"))
                 || path.endsWith("lost+found")) {
             return;
         }
         if (!Files.isDirectory(path)) {
             throw RecoveryPlan.refused(
-                    node,
+                    nodeId,
                     path + " already exists, and a recovery overwrites nothing",
-                    "Move all but data/store out of " + home + ", or name another --dir.");
+                    "Move all but data/store out of " + nodeFolder + ", or name another --dir.");
         }
         for (Path below : list(path)) {
-            requireBare(below);
+            requireNoFiles(below);
         }
     }
 
     private static List<Path> list(Path folder) throws IOException {
         try (Stream<Path> all = Files.list(folder)) {
-            return all.sorted(Comparator.comparing(path -> path.endsWith(CONFIG))).toList();
+            return all.sorted(Comparator.comparing(path -> path.endsWith(CONFIG_FILE))).toList();
         }
     }
 
@@ -87,40 +87,42 @@ final class RecoveryStagingFolder implements AutoCloseable {
      * @return the configuration, with paths in the staging folder
      */
     NodeConfig write(
-            UnlockedMbr keys, NodeCredentialIssuer enrolment, ClusterState state, String settings)
+            UnlockedMbr keys, NodeCredentialIssuer issuer, ClusterState state, String settings)
             throws IOException, ConfigException {
-        StateQueries lookup = StateQueries.in(state);
-        Mbr mbr = lookup.mbr();
-        NodeAddress self = mbr.node(node).orElseThrow();
-        Site site = mbr.siteOf(node).orElseThrow();
+        StateQueries queries = StateQueries.of(state);
+        Mbr mbr = queries.mbr();
+        NodeAddress self = mbr.node(nodeId).orElseThrow();
+        Site site = mbr.siteOf(nodeId).orElseThrow();
         Function<Endpoint, Optional<Integer>> port =
                 logical ->
                         site == Site.WITNESS
                                 ? Optional.empty()
-                                : lookup.at(logical, site)
+                                : queries.addressAt(logical, site)
                                         .filter(at -> at.host().equals(self.host()))
                                         .map(at -> at.port().orElseThrow());
         List<DeviceResource> devices =
-                lookup.devices().stream().filter(d -> port.apply(d.storage()).isPresent()).toList();
+                queries.devices().stream()
+                        .filter(d -> port.apply(d.storage()).isPresent())
+                        .toList();
         int storagePort =
                 devices.stream()
                         .findFirst()
                         .flatMap(d -> port.apply(d.storage()))
                         .orElse(NodeConfig.STORAGE_PORT);
         Path file =
-                new NodeFolderInitializer(mbr, keys.clusterKey(), node, storagePort, self.host())
-                        .write(draft, enrolment, Optional.empty());
-        keys.sealedIssuer().at(site).save(draft);
+                new NodeFolderInitializer(mbr, keys.clusterKey(), nodeId, storagePort, self.host())
+                        .write(staging, issuer, Optional.empty());
+        keys.sealedIssuer().at(site).save(staging);
         String yaml = TextFiles.decode(Files.readAllBytes(file));
         List<String> media =
                 devices.stream()
-                        .flatMap(device -> media(lookup, device, site).stream())
+                        .flatMap(device -> deviceAddress(queries, device, site).stream())
                         .distinct()
                         .toList();
         if (!media.isEmpty()) {
             yaml = NodeYamlEditor.withDevices(yaml, media);
         }
-        for (CatalogResource catalog : lookup.catalogs()) {
+        for (CatalogResource catalog : queries.catalogs()) {
             Optional<Integer> here = port.apply(catalog.address());
             if (here.isPresent()) {
                 yaml = NodeYamlEditor.withCatalogPort(yaml, here.get());
@@ -135,14 +137,15 @@ final class RecoveryStagingFolder implements AutoCloseable {
         return NodeConfig.load(file);
     }
 
-    private static Optional<String> media(StateQueries lookup, DeviceResource device, Site site) {
+    private static Optional<String> deviceAddress(
+            StateQueries queries, DeviceResource device, Site site) {
         Identifier logical =
                 new Identifier(
                         device.storage(),
                         "WRITE",
                         List.of(new KeyValue("IP", device.ip())),
                         device.folder());
-        return Optional.ofNullable(lookup.view(logical, site).physical())
+        return Optional.ofNullable(queries.view(logical, site).physical())
                 .flatMap(physical -> Identifier.parse(physical).param("IP"));
     }
 
@@ -153,13 +156,13 @@ final class RecoveryStagingFolder implements AutoCloseable {
      * @return the path of {@code node.yml}
      */
     Path finish(Optional<Path> store) throws IOException {
-        Path own = Files.createDirectories(home.resolve("data")).resolve("store");
+        Path own = Files.createDirectories(nodeFolder.resolve("data")).resolve("store");
         if (store.isPresent() && !(Files.exists(own) && Files.isSameFile(own, store.get()))) {
             Files.deleteIfExists(own);
             Files.createSymbolicLink(own, store.get().toRealPath());
         }
-        move(draft, home);
-        return home.resolve(CONFIG);
+        move(staging, nodeFolder);
+        return nodeFolder.resolve(CONFIG_FILE);
     }
 
     /** Moves file by file, because a subfolder may be on another disk. */
@@ -180,6 +183,6 @@ final class RecoveryStagingFolder implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        ClusterFolderLayout.delete(draft);
+        ClusterFolderLayout.delete(staging);
     }
 }

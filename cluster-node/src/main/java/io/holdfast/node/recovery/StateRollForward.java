@@ -37,15 +37,16 @@ import java.util.function.Supplier;
 final class StateRollForward {
     private final LogTail copy;
     private final long nowMicros;
-    private final Supplier<UUID> ids;
+    private final Supplier<UUID> idGenerator;
     private final Consumer<String> problems;
     private ClusterState state;
     private long index;
 
-    StateRollForward(LogTail copy, Instant now, Supplier<UUID> ids, Consumer<String> problems) {
+    StateRollForward(
+            LogTail copy, Instant now, Supplier<UUID> idGenerator, Consumer<String> problems) {
         this.copy = copy;
         this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
-        this.ids = ids;
+        this.idGenerator = idGenerator;
         this.problems = problems;
         this.state = copy.materialize();
         this.index = copy.lastIndex();
@@ -55,7 +56,7 @@ final class StateRollForward {
     }
 
     /** Adds a backup found in the store unless the cluster state has it. Always returns true: every backup gets a catalog row. */
-    boolean takes(CatalogRowBuilder.Found found) {
+    boolean addBackup(CatalogRowBuilder.Found found) {
         if (found.kind() == CatalogRowBuilder.Kind.RECORDED) {
             return true;
         }
@@ -63,7 +64,7 @@ final class StateRollForward {
         if (state.resource(row.client()).isEmpty()) {
             addClient(found.header());
         }
-        StateQueries.in(state)
+        StateQueries.of(state)
                 .client(row.client())
                 .ifPresent(client ->
                         apply(
@@ -81,7 +82,7 @@ final class StateRollForward {
         Job job =
                 state.job(id)
                         .map(JobRecord::job)
-                        .orElseGet(() -> JobPlanner.backupOf(row, client, id));
+                        .orElseGet(() -> JobPlanner.reconstructBackup(row, client, id));
         return new JobRecord(
                 job,
                 "backup",
@@ -93,7 +94,7 @@ final class StateRollForward {
                 nowMicros,
                 Optional.of(row),
                 Optional.of(found.row().header()),
-                new JobTotals(CatalogRowBuilder.files(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                new JobTotals(CatalogRowBuilder.fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
                 "Found in the store by a recovery; what its agent had reported is not known.",
                 Optional.empty(),
                 0,
@@ -144,7 +145,7 @@ final class StateRollForward {
                         StateCommand.NEW));
         apply(
                 new StateCommand.HoldAdd(
-                        ids.get(),
+                        idGenerator.get(),
                         Optional.empty(),
                         Optional.of(row.client()),
                         "recovery",
@@ -161,7 +162,8 @@ final class StateRollForward {
     void apply(StateCommand command) {
         LogEntryResult applied =
                 state.apply(
-                        new CommandEntry(ids.get(), state.epoch(), nowMicros, command), ++index);
+                        new CommandEntry(idGenerator.get(), state.epoch(), nowMicros, command),
+                        ++index);
         state = applied.state();
         if (applied.reply() instanceof CommandReply.Refused refused) {
             problems.accept(refused.message());

@@ -29,32 +29,34 @@ import java.util.Optional;
 
 /** Read-only queries to a cluster's surviving nodes, using an in-memory certificate issued from the MBR's keys. Not thread-safe. */
 final class SurvivingNodeClient implements AutoCloseable {
-    private static final Duration ANSWER = Duration.ofSeconds(20);
-    private static final int CONNECT_MILLIS = 5_000;
+    private static final Duration RPC_TIMEOUT = Duration.ofSeconds(20);
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
     /** Allows for clock skew, while still starting after the revocation made by an earlier recovery. */
-    private static final Duration EARLY = Duration.ofMinutes(2);
+    private static final Duration CERT_BACKDATE = Duration.ofMinutes(2);
 
     private final UnlockedMbr keys;
-    private final String as;
+    private final String nodeId;
     private final InstantSource clock;
-    private final Map<String, NodeAddress> asked = new HashMap<>();
+    private final Map<String, NodeAddress> addressesById = new HashMap<>();
     private ChannelCache channels;
 
     /** @param nodeId the node whose identity is used */
-    SurvivingNodeClient(UnlockedMbr keys, String as, InstantSource clock) throws IOException {
+    SurvivingNodeClient(UnlockedMbr keys, String nodeId, InstantSource clock) throws IOException {
         this.keys = keys;
-        this.as = as;
+        this.nodeId = nodeId;
         this.clock = clock;
         this.channels =
                 new ChannelCache(
-                        keys.identity(PeerIdentity.NODE, as, clock.instant().minus(EARLY)));
+                        keys.identity(
+                                PeerIdentity.NODE, nodeId, clock.instant().minus(CERT_BACKDATE)));
     }
 
     /** Whether the node's site port accepts connections. */
-    static boolean listens(NodeAddress node) {
+    static boolean isListening(NodeAddress node) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(node.host(), node.sitePort()), CONNECT_MILLIS);
+            socket.connect(
+                    new InetSocketAddress(node.host(), node.sitePort()), CONNECT_TIMEOUT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;
@@ -66,11 +68,11 @@ final class SurvivingNodeClient implements AutoCloseable {
      *
      * @throws ApiException if a node accepts connections but does not respond, since it must not be treated as lost
      */
-    List<NodeDescription> ask(List<NodeAddress> nodes) throws IOException {
+    List<NodeDescription> describeRunning(List<NodeAddress> nodes) throws IOException {
         List<NodeDescription> answers = new ArrayList<>();
         for (NodeAddress node : nodes) {
-            if (listens(node)) {
-                asked.put(node.id(), node);
+            if (isListening(node)) {
+                addressesById.put(node.id(), node);
                 answers.add(describe(node));
             }
         }
@@ -83,7 +85,7 @@ final class SurvivingNodeClient implements AutoCloseable {
         } catch (RemoteException e) {
             // The lost node may have been revoked just now.
             channels.close();
-            channels = new ChannelCache(keys.identity(PeerIdentity.NODE, as, clock.instant()));
+            channels = new ChannelCache(keys.identity(PeerIdentity.NODE, nodeId, clock.instant()));
         }
         try {
             return client(node).describe(Optional.empty());
@@ -114,18 +116,18 @@ final class SurvivingNodeClient implements AutoCloseable {
 
     /** Returns the address of a node that has responded. */
     NodeAddress address(NodeDescription node) {
-        return Objects.requireNonNull(asked.get(node.node()));
+        return Objects.requireNonNull(addressesById.get(node.node()));
     }
 
     /** Reads a node's cluster state, using the epoch that it has already promised so that its promise is not raised. */
-    LogTail record(NodeDescription node) throws RemoteException {
+    LogTail readState(NodeDescription node) throws RemoteException {
         Epoch promise = node.promise().orElseThrow();
         return node.lineage().isPresent()
                 ? client(address(node)).readTail(node.lineage().get(), promise)
                 : client(address(node)).readNewestTail(promise);
     }
 
-    CatalogStatus catalog(NodeDescription node, Endpoint at) throws RemoteException {
+    CatalogStatus catalogStatus(NodeDescription node, Endpoint at) throws RemoteException {
         return new CatalogClient(
                         channels.channel(at, PeerIdentity.NODE, node.node()),
                         () -> WireCodec.context(keys.mbr().cluster(), node.promise().orElseThrow()))
@@ -134,7 +136,7 @@ final class SurvivingNodeClient implements AutoCloseable {
 
     private SiteRpcClient client(NodeAddress node) {
         return new SiteRpcClient(
-                channels.channel(node.site(), PeerIdentity.NODE, node.id()), ANSWER);
+                channels.channel(node.site(), PeerIdentity.NODE, node.id()), RPC_TIMEOUT);
     }
 
     @Override

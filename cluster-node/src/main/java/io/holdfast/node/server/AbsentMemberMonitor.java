@@ -51,17 +51,17 @@ import java.util.stream.Stream;
  * stores work. One instance serves one term of a leader, on one thread.
  */
 final class AbsentMemberMonitor implements PoolReconciler.Absences {
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-    private static final Release FIRST_THAT_EVICTS = new Release(0, 3, 0);
+    private static final Duration MAX_CHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Release MIN_EVICTION_RELEASE = new Release(0, 3, 0);
 
     /** How many of the newest protected backups are checked at the other site. A store being refilled receives the newest last. */
-    private static final int NEWEST = 1_000;
+    private static final int MAX_PROTECTED_CHECKED = 1_000;
 
-    private final PeerMonitor watch;
-    private final NodeRpcClients peers;
-    private final StoreGcClients stores;
+    private final PeerMonitor peerMonitor;
+    private final NodeRpcClients rpcClients;
+    private final StoreGcClients gcClients;
     private final InstantSource clock;
-    private final Map<Endpoint, LastCheck> checks = new HashMap<>();
+    private final Map<Endpoint, LastCheck> lastChecksByPool = new HashMap<>();
 
     /**
      * @param inputs values whose change triggers an immediate check
@@ -70,24 +70,27 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
     private record LastCheck(List<Object> inputs, long nanos, Map<String, Long> waitingSince) {}
 
     AbsentMemberMonitor(
-            PeerMonitor watch, NodeRpcClients peers, StoreGcClients stores, InstantSource clock) {
-        this.watch = watch;
-        this.peers = peers;
-        this.stores = stores;
+            PeerMonitor peerMonitor,
+            NodeRpcClients rpcClients,
+            StoreGcClients gcClients,
+            InstantSource clock) {
+        this.peerMonitor = peerMonitor;
+        this.rpcClients = rpcClients;
+        this.gcClients = gcClients;
         this.clock = clock;
     }
 
     @Override
-    public List<AbsentMember> of(
-            StateQueries lookup,
+    public List<AbsentMember> find(
+            StateQueries queries,
             DeviceResource device,
             PoolResource pool,
-            List<PoolMap.Member> named)
+            List<PoolMap.Member> configured)
             throws RemoteException, InterruptedException {
-        List<AbsentMember> before = PoolQueries.absent(lookup.state(), pool);
-        List<String> nodes = named.stream().map(PoolMap.Member::node).toList();
+        List<AbsentMember> before = PoolQueries.absentMembers(queries.state(), pool);
+        List<String> nodes = configured.stream().map(PoolMap.Member::node).toList();
         Set<String> silent =
-                watch.all().stream()
+                peerMonitor.all().stream()
                         .filter(peer -> !peer.reachable())
                         .map(peer -> peer.node().id())
                         .collect(Collectors.toSet());
@@ -95,24 +98,25 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         List<Object> inputs =
                 nodesAnswer
                         ? List.of()
-                        : List.of(device, pool, before, silent, lookup.state().endings());
-        LastCheck last = checks.get(pool.storage());
+                        : List.of(device, pool, before, silent, queries.state().endings());
+        LastCheck last = lastChecksByPool.get(pool.storage());
         if (last != null
                 && last.inputs.equals(inputs)
-                && System.nanoTime() - last.nanos < pause(device).toNanos()) {
+                && System.nanoTime() - last.nanos < checkInterval(device).toNanos()) {
             return before;
         }
         if (nodesAnswer) {
-            checks.put(pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
+            lastChecksByPool.put(
+                    pool.storage(), new LastCheck(inputs, System.nanoTime(), Map.of()));
             // A node that has just started gets one interval to open its store.
             if (last == null
                     || !last.inputs.equals(inputs)
-                    || named.size() < 2
-                    || storesWork(named)) {
+                    || configured.size() < 2
+                    || areStoresHealthy(configured)) {
                 return before;
             }
         }
-        Observation seen = observe(lookup, device, pool, named);
+        Observation seen = observe(queries, device, pool, configured);
         long now = System.nanoTime();
         Map<String, Long> since = last == null ? Map.of() : last.waitingSince;
         Map<String, Duration> waited = new HashMap<>();
@@ -132,57 +136,60 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                         .collect(
                                 Collectors.toMap(
                                         node -> node, node -> since.getOrDefault(node, now)));
-        checks.put(pool.storage(), new LastCheck(inputs, now, waiting));
+        lastChecksByPool.put(pool.storage(), new LastCheck(inputs, now, waiting));
         return next;
     }
 
-    private boolean storesWork(List<PoolMap.Member> named) throws RemoteException {
+    private boolean areStoresHealthy(List<PoolMap.Member> configured) throws RemoteException {
         Map<String, Endpoint> members =
-                named.stream()
+                configured.stream()
                         .collect(Collectors.toMap(PoolMap.Member::node, PoolMap.Member::endpoint));
         Map<String, StoreStatus> answers =
-                ask(members, members.keySet(), at -> peers.store(at).status());
+                callEach(members, members.keySet(), at -> rpcClients.store(at).status());
         return answers.size() == members.size()
                 && answers.values().stream().noneMatch(StoreStatus::failed);
     }
 
-    private static Duration pause(DeviceResource device) {
+    private static Duration checkInterval(DeviceResource device) {
         return device.rebuildAfter()
                 .map(after -> after.dividedBy(10))
-                .filter(tenth -> tenth.compareTo(LONGEST_PAUSE) < 0)
-                .orElse(LONGEST_PAUSE);
+                .filter(tenth -> tenth.compareTo(MAX_CHECK_INTERVAL) < 0)
+                .orElse(MAX_CHECK_INTERVAL);
     }
 
     private Observation observe(
-            StateQueries lookup,
+            StateQueries queries,
             DeviceResource device,
             PoolResource pool,
-            List<PoolMap.Member> named)
+            List<PoolMap.Member> configured)
             throws RemoteException, InterruptedException {
         Map<String, Endpoint> members = new HashMap<>();
-        Stream.concat(pool.members().stream(), named.stream())
+        Stream.concat(pool.members().stream(), configured.stream())
                 .forEach(member -> members.put(member.node(), member.endpoint()));
         Map<String, StoreStatus> answering =
-                ask(members, members.keySet(), at -> peers.store(at).status());
+                callEach(members, members.keySet(), at -> rpcClients.store(at).status());
         Set<String> heard =
-                ask(members, answering.keySet(), at -> peers.member(at).census()).values().stream()
+                callEach(members, answering.keySet(), at -> rpcClients.poolMember(at).census())
+                        .values()
+                        .stream()
                         .flatMap(census -> census.keySet().stream())
                         .collect(Collectors.toSet());
 
-        ClusterState state = lookup.state();
-        Site site = lookup.mbr().siteOf(named.getFirst().node()).orElseThrow();
+        ClusterState state = queries.state();
+        Site site = queries.mbr().siteOf(configured.getFirst().node()).orElseThrow();
         Optional<Endpoint> other =
-                lookup.at(device.storage(), site.peer()).filter(_ -> !state.hasOneSite());
-        List<JobRecord> backups = backups(lookup, pool, site);
+                queries.addressAt(device.storage(), site.peer()).filter(_ -> !state.hasOneSite());
+        List<JobRecord> backups = backups(queries, pool, site);
         List<ChunkId> headers =
                 backups.stream().map(job -> job.pieceHeader().orElseThrow()).toList();
         List<Response> there =
-                stores.look(
-                        StoreGcClients.stores(lookup).stream()
+                gcClients.queryStatus(
+                        StoreGcClients.stores(queries).stream()
                                 .filter(store -> other.equals(Optional.of(store.name())))
                                 .toList(),
                         headers);
-        BitSet held = other.map(name -> StoreGcClients.proven(there, name)).orElseGet(BitSet::new);
+        BitSet held =
+                other.map(name -> StoreGcClients.completeAtAll(there, name)).orElseGet(BitSet::new);
         return new Observation(
                 answering,
                 heard,
@@ -195,25 +202,25 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                         .filter(expiry -> expiry.keeper().equals(Optional.of(site)))
                         .filter(expiry -> state.ending(expiry.piece()).isEmpty())
                         .count(),
-                oldNodes());
+                outdatedNodes());
     }
 
     private interface Call<T> {
-        T to(Endpoint member) throws RemoteException;
+        T invoke(Endpoint member) throws RemoteException;
     }
 
-    private static <T> Map<String, T> ask(
+    private static <T> Map<String, T> callEach(
             Map<String, Endpoint> members, Set<String> nodes, Call<T> call) throws RemoteException {
         return PoolResponses.of(
                         nodes,
                         PoolResponses.PROMPT,
-                        node -> call.to(Objects.requireNonNull(members.get(node))))
+                        node -> call.invoke(Objects.requireNonNull(members.get(node))))
                 .given();
     }
 
     /** Returns the pool's unexpired backups: all unprotected ones, and the newest {@link #MAX_PROTECTED_CHECKED} protected ones. */
-    private static List<JobRecord> backups(StateQueries lookup, PoolResource pool, Site site) {
-        ClusterState state = lookup.state();
+    private static List<JobRecord> backups(StateQueries queries, PoolResource pool, Site site) {
+        ClusterState state = queries.state();
         Set<UUID> lost = state.lostPieces();
         Set<UUID> expired =
                 state.expiries().stream().map(ExpiredPiece::piece).collect(Collectors.toSet());
@@ -227,13 +234,13 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                                         .filter(row -> !expired.contains(row.piece()))
                                         .filter(row -> state.ending(row.piece()).isEmpty())
                                         .map(row -> Identifier.parse(row.location()))
-                                        .flatMap(at -> NodeRpcClients.storageAt(lookup, at, site))
+                                        .flatMap(at -> NodeRpcClients.storageAt(queries, at, site))
                                         .equals(Optional.of(pool.storage())))
                         .sorted(Comparator.comparingLong(JobRecord::endedMicros).reversed())
                         .toList();
         return Stream.concat(
                         all.stream().filter(JobRecord::isUnprotectedPiece),
-                        all.stream().filter(JobRecord::isProtected).limit(NEWEST))
+                        all.stream().filter(JobRecord::isProtected).limit(MAX_PROTECTED_CHECKED))
                 .toList();
     }
 
@@ -241,7 +248,7 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
         CatalogRecord row = job.row().orElseThrow();
         return new Unreplicated(
                 row.piece(),
-                ClientNames.of(state, row),
+                ClientNames.currentName(state, row),
                 Instant.EPOCH.plus(job.openedMicros(), ChronoUnit.MICROS));
     }
 
@@ -262,13 +269,13 @@ final class AbsentMemberMonitor implements PoolReconciler.Absences {
                 : OtherSite.UNSOUND;
     }
 
-    private Set<String> oldNodes() {
-        return watch.all().stream()
+    private Set<String> outdatedNodes() {
+        return peerMonitor.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .filter(peer ->
                         peer.description()
                                 .flatMap(node -> Release.parse(node.version()))
-                                .filter(runs -> runs.compareTo(FIRST_THAT_EVICTS) < 0)
+                                .filter(runs -> runs.compareTo(MIN_EVICTION_RELEASE) < 0)
                                 .isPresent())
                 .map(peer -> peer.node().id())
                 .collect(Collectors.toSet());

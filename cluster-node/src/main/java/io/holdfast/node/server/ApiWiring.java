@@ -43,55 +43,78 @@ final class ApiWiring {
             NodeParts.Late<NodeApi> wholeApi)
             throws IOException {
         NodeConfig config = core.config;
-        RaftClusterStateStore log = core.log;
+        RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         SiteStateMachineDriver controller = core.authority.driver().get();
         NodeApiService api = services.api;
         List<Object> apis = new ArrayList<>(List.of(api));
         apis.add(
-                new PieceListService(api.serving(), log, core.peers, jobs.marker, services.status));
+                new PieceListService(
+                        api.router(),
+                        stateStore,
+                        core.rpcClients,
+                        jobs.protectionRecorder,
+                        services.status));
         apis.add(
                 new DrStatusService(
-                        log,
-                        core.watch,
+                        stateStore,
+                        core.peerMonitor,
                         controller,
                         services.survivors,
                         core.mbrFile::current,
                         clock));
-        apis.add(services.finder);
-        apis.addAll(api.parts());
-        apis.add(new GroupRestoreService(api.serving(), log, core.peers, clock));
-        AccountService people =
-                new AccountService(api.serving(), log, core.tls, config.identity(), clock);
-        apis.add(people);
+        apis.add(services.fileSearch);
+        apis.addAll(api.subApis());
+        apis.add(new GroupRestoreService(api.router(), stateStore, core.rpcClients, clock));
+        AccountService accounts =
+                new AccountService(api.router(), stateStore, core.tls, config.identity(), clock);
+        apis.add(accounts);
         OwnerWiring owners =
                 parts.own(
-                        new OwnerWiring(config, core.tls, api, log, core.peers, controller, clock));
+                        new OwnerWiring(
+                                config,
+                                core.tls,
+                                api,
+                                stateStore,
+                                core.rpcClients,
+                                controller,
+                                clock));
         apis.add(owners.api);
-        apis.add(services.sync.api());
+        apis.add(services.auditSync.api());
         apis.add(
                 HistoryService.of(
                         core.site,
-                        log::state,
-                        core.peers,
+                        stateStore::state,
+                        core.rpcClients,
                         services.status::stores,
-                        jobs.marker,
-                        services.agents::facts,
-                        other -> core.watch.silentSince(other).isPresent(),
+                        jobs.protectionRecorder,
+                        services.agentMonitor::healthFacts,
+                        other -> core.peerMonitor.unreachableSinceMicros(other).isPresent(),
                         clock));
-        apis.add(new JobSearch(log::state, api, jobs.journal, jobs.marker, clock));
-        apis.add(jobs.methods);
-        ApprovalClusterAccess registrar = ApprovalClusterAccess.of(log, api.serving());
+        apis.add(
+                new JobSearch(
+                        stateStore::state,
+                        api,
+                        jobs.progressTracker,
+                        jobs.protectionRecorder,
+                        clock));
+        apis.add(jobs.methodPush);
+        ApprovalClusterAccess clusterAccess = ApprovalClusterAccess.of(stateStore, api.router());
         NodeApi whole = Apis.of(apis.toArray());
         wholeApi.bind(whole);
         ApprovalGate approvals =
                 new ApprovalGate(
-                        config.node(), whole, registrar, core.revocations, services.audit, clock);
-        NodeApi gated =
-                AuditInterceptor.around(
-                        Authorizer.before(approvals.api(), log::state, clock),
+                        config.node(),
+                        whole,
+                        clusterAccess,
+                        core.revocations,
                         services.audit,
-                        log::state);
+                        clock);
+        NodeApi gated =
+                AuditInterceptor.wrap(
+                        Authorizer.wrap(approvals.api(), stateStore::state, clock),
+                        services.audit,
+                        stateStore::state);
         if (core.site == Site.WITNESS || config.roles().equals(Set.of(NodeConfig.STORAGE))) {
             parts.own(
                     RestServer.start(
@@ -102,15 +125,16 @@ final class ApiWiring {
                             services.audit,
                             PortalSessionResolver.NONE));
         } else {
-            jobs.roaming.start(core.backoff);
-            SessionManager open = parts.own(new SessionManager(config, core.tls, people, clock));
+            jobs.dialInListener.start(core.backoff);
+            SessionManager sessions =
+                    parts.own(new SessionManager(config, core.tls, accounts, clock));
             PortalSessionResolver portals =
                     new PortalSignInService(
-                            open,
+                            sessions,
                             services.audit,
                             whole,
                             owners.feed,
-                            WebConsoleLauncher.ownRest(config));
+                            WebConsoleLauncher.localRestEndpoint(config));
             parts.own(
                     RestServer.start(
                             config, core.tls, gated, core.alarms, services.audit, portals));
@@ -123,19 +147,19 @@ final class ApiWiring {
                                             config,
                                             core.tls,
                                             api,
-                                            jobs.roaming::isConnected,
+                                            jobs.dialInListener::isConnected,
                                             core.alarms,
                                             clock),
                                     services.audit,
-                                    log::state)));
+                                    stateStore::state)));
             parts.own(services.console)
                     .start(
                             core.mbrFile.current().name(),
                             core.tls,
                             gated,
-                            new ConsoleAuthenticator(open, services.audit),
+                            new ConsoleAuthenticator(sessions, services.audit),
                             clock);
-            core.events.to(services.console);
+            core.events.addListener(services.console);
         }
     }
 }

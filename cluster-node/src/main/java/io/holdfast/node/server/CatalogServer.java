@@ -38,33 +38,33 @@ import org.slf4j.LoggerFactory;
  */
 final class CatalogServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogServer.class);
-    private static final Duration LOOK = Duration.ofSeconds(2);
-    private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
 
     private final NodeConfig config;
     private final TlsMaterial tls;
     private final EpochGuard guard;
-    private final PiecePresenceCheck gate;
+    private final PiecePresenceCheck presenceCheck;
     private final SecurityAlarmSink alarms;
-    private final Consumer<String> fatal;
+    private final Consumer<String> onFatal;
     private final CountDownLatch closed = new CountDownLatch(1);
     private @Nullable CatalogDatabase database;
-    private @Nullable GrpcServerHost host;
+    private @Nullable GrpcServerHost grpcServer;
 
     /** @param onFatal receives the reason why this process must exit */
     CatalogServer(
             NodeConfig config,
             TlsMaterial tls,
             EpochGuard guard,
-            PiecePresenceCheck gate,
+            PiecePresenceCheck presenceCheck,
             SecurityAlarmSink alarms,
-            Consumer<String> fatal) {
+            Consumer<String> onFatal) {
         this.config = config;
         this.tls = tls;
         this.guard = guard;
-        this.gate = gate;
+        this.presenceCheck = presenceCheck;
         this.alarms = alarms;
-        this.fatal = fatal;
+        this.onFatal = onFatal;
     }
 
     /**
@@ -72,22 +72,22 @@ final class CatalogServer implements AutoCloseable {
      *
      * @return the database, if {@code node.yml} names one
      */
-    Optional<CatalogDatabase> start(Supplier<ClusterState> record) throws IOException {
+    Optional<CatalogDatabase> start(Supplier<ClusterState> clusterState) throws IOException {
         if (config.is(NodeConfig.CATALOG_SERVER)) {
             return serve(config.listen().catalog().orElseThrow());
         }
         if (config.site() != Site.WITNESS) {
-            Thread.ofVirtual().name("catalog-watch").start(() -> watch(record));
+            Thread.ofVirtual().name("catalog-watch").start(() -> awaitAssignment(clusterState));
         }
         return Optional.empty();
     }
 
-    private void watch(Supplier<ClusterState> record) {
-        Duration pause = LOOK;
+    private void awaitAssignment(Supplier<ClusterState> clusterState) {
+        Duration pause = POLL_INTERVAL;
         try {
             while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
                 try {
-                    if (takeUp(StateQueries.in(record.get()))) {
+                    if (serveIfAssigned(StateQueries.of(clusterState.get()))) {
                         return;
                     }
                 } catch (IOException | RuntimeException e) {
@@ -95,7 +95,7 @@ final class CatalogServer implements AutoCloseable {
                             "Node {} cannot serve its catalog, and tries again: {}",
                             config.node(),
                             e.getMessage());
-                    pause = AFTER_FAILURE;
+                    pause = RETRY_DELAY;
                 }
             }
         } catch (InterruptedException e) {
@@ -104,12 +104,15 @@ final class CatalogServer implements AutoCloseable {
     }
 
     /** Serves the catalog that the cluster state assigns to this node, and returns whether there is one. */
-    private boolean takeUp(StateQueries lookup) throws IOException {
+    private boolean serveIfAssigned(StateQueries queries) throws IOException {
         Optional<String> own =
-                lookup.state().mbr().flatMap(mbr -> mbr.node(config.node())).map(NodeAddress::host);
-        for (CatalogResource catalog : lookup.catalogs()) {
+                queries.state()
+                        .mbr()
+                        .flatMap(mbr -> mbr.node(config.node()))
+                        .map(NodeAddress::host);
+        for (CatalogResource catalog : queries.catalogs()) {
             Optional<Endpoint> here =
-                    lookup.at(catalog.address(), config.site())
+                    queries.addressAt(catalog.address(), config.site())
                             .filter(at -> own.equals(Optional.of(at.host())));
             if (here.isPresent()) {
                 if (serve(here.get().requirePort()).isPresent()) {
@@ -118,7 +121,7 @@ final class CatalogServer implements AutoCloseable {
                             config.node(),
                             catalog.name(),
                             here.get());
-                    remember(catalog.name(), here.get().requirePort());
+                    saveAssignment(catalog.name(), here.get().requirePort());
                 }
                 return true;
             }
@@ -127,7 +130,7 @@ final class CatalogServer implements AutoCloseable {
     }
 
     /** Writes the assignment to {@code node.yml}. If that fails, the node finds it in the cluster state after each start. */
-    private void remember(String name, int port) {
+    private void saveAssignment(String name, int port) {
         try {
             CatalogLocation.assign(config, name, port);
         } catch (IOException | ConfigException e) {
@@ -146,8 +149,8 @@ final class CatalogServer implements AutoCloseable {
         }
         CatalogDatabase open = database == null ? CatalogLocation.open(config) : database;
         database = open;
-        open.onBroken(why -> fatal.accept("The catalog must be opened again: " + why));
-        host =
+        open.onBroken(why -> onFatal.accept("The catalog must be opened again: " + why));
+        grpcServer =
                 GrpcServerHost.builder(tls)
                         .alarms(alarms)
                         .listen(
@@ -155,7 +158,11 @@ final class CatalogServer implements AutoCloseable {
                                         BindAddressChooser.host(config.listen().host()), port))
                         .service(
                                 new CatalogService(
-                                        open, tls.identity().cluster(), guard, gate, alarms),
+                                        open,
+                                        tls.identity().cluster(),
+                                        guard,
+                                        presenceCheck,
+                                        alarms),
                                 Set.of(PeerIdentity.NODE, PeerIdentity.OPERATOR))
                         .start();
         return Optional.of(open);
@@ -164,8 +171,8 @@ final class CatalogServer implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed.countDown();
-        if (host != null) {
-            host.close();
+        if (grpcServer != null) {
+            grpcServer.close();
         }
         if (database != null) {
             database.close();

@@ -60,16 +60,16 @@ final class ChunkStoreServer {
         this.core = core;
     }
 
-    static Fact index(NodeConfig config, ChunkStore store) {
+    static Fact indexFact(NodeConfig config, ChunkStore store) {
         ChunkStore.Usage usage = store.usage();
         return new Fact.Index(config.node(), usage.frames(), usage.freeFrames());
     }
 
     /** Returns the state of the store's bucket for this node's health report. */
-    static HostHealthReport.BucketState bucket(BucketUploader mover) {
-        BucketSyncStatus report = mover.report();
+    static HostHealthReport.BucketState bucketState(BucketUploader uploader) {
+        BucketSyncStatus report = uploader.report();
         return new HostHealthReport.BucketState(
-                mover.settings().location().toString(),
+                uploader.settings().location().toString(),
                 report.trouble().map(BucketSyncStatus.Trouble::why).orElse(""),
                 report.trouble()
                         .map(BucketSyncStatus.Trouble::since)
@@ -79,20 +79,20 @@ final class ChunkStoreServer {
                 report.waitingBytes());
     }
 
-    Optional<FolderChunkStore> openStore(NodeStoreBinding ownStore)
+    Optional<FolderChunkStore> openStore(NodeStoreBinding storeBinding)
             throws IOException, ConfigException {
         if (!config.is(NodeConfig.STORAGE)) {
             return Optional.empty();
         }
         FolderChunkStore store =
                 FolderChunkStore.open(
-                        ownStore.folder(),
+                        storeBinding.folder(),
                         new FolderChunkStore.Options(
                                 FolderChunkStore.Options.DEFAULT.packBytes(),
                                 new GcState.Config(
                                         config.collection().grace(), StoreGcClients.MAX_SKEW)));
         parts.own(store);
-        ownStore.remember(store.incarnation());
+        storeBinding.remember(store.incarnation());
         store.findings().forEach(f -> LOG.warn("Store {}: {}", config.data(), f));
         store.tellOfIndex(what -> LOG.warn("Store {}: {}", config.data(), what));
         store.bucket().ifPresent(bucket -> bucket.start(news -> LOG.warn("{}", news)));
@@ -100,17 +100,17 @@ final class ChunkStoreServer {
     }
 
     /** Returns this node's view of its site, for its store's garbage collector (rule G4). */
-    private GcService.Local here(Epoch epoch, boolean rehearsing) {
-        RaftClusterStateStore log = core.log;
+    private GcService.Local localGcState(Epoch epoch, boolean rehearsing) {
+        RaftClusterStateStore stateStore = core.stateStore;
         String role = core.authority.role().name();
         boolean settled =
                 (role.equals("ACTIVE") || role.equals("STANDBY"))
-                        && log.state().epoch().equals(epoch);
+                        && stateStore.state().epoch().equals(epoch);
         return new GcService.Local(
                 settled,
                 settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
                         ? role
-                        : role + " in epoch " + log.state().epoch(),
+                        : role + " in epoch " + stateStore.state().epoch(),
                 rehearsing ? Set.of("a rehearsal") : Set.of());
     }
 
@@ -137,7 +137,7 @@ final class ChunkStoreServer {
                                         config.streams(), config.collection().sessionIdle()),
                                 alarms));
         service.remembersIn(config.data().resolve("sent"));
-        member.serves(service);
+        member.attach(service);
         GcService collector =
                 parts.own(
                         new GcService(
@@ -146,7 +146,9 @@ final class ChunkStoreServer {
                                 service,
                                 guard,
                                 cluster,
-                                epoch -> member.pinned(here(epoch, rehearsing.getAsBoolean())),
+                                epoch ->
+                                        member.withPoolPins(
+                                                localGcState(epoch, rehearsing.getAsBoolean())),
                                 core.clock,
                                 alarms));
         member.grid().collects(collector);
@@ -158,7 +160,7 @@ final class ChunkStoreServer {
                         .service(service, StorageService.ROLES)
                         .service(collector, GcService.ROLES)
                         .service(
-                                new PoolService(store, member.leveller(), member.grid(), check),
+                                new PoolService(store, member.rebalancer(), member.grid(), check),
                                 PoolService.ROLES)
                         .service(
                                 new PoolTaskService(member.grid()::execute, check),
@@ -171,36 +173,37 @@ final class ChunkStoreServer {
      * Returns the check that delays a catalog row until its backup is durable at this site. Lost or expired backups may never
      * become durable, so they pass, and do not block later rows.
      */
-    static PiecePresenceCheck gate(
+    static PiecePresenceCheck presenceCheck(
             Optional<ChunkStore> store,
-            NodeRpcClients peers,
-            RaftClusterStateStore log,
+            NodeRpcClients rpcClients,
+            RaftClusterStateStore stateStore,
             Site site,
             SiteAuthority authority) {
-        PiecePresenceCheck durable = durableAt(store, peers, log, site);
+        PiecePresenceCheck durable = durableAt(store, rpcClients, stateStore, site);
         return header ->
                 durable.isDurable(header)
-                        || StorageFailoverManager.isLost(log.state(), header)
-                        || RetentionService.isListedWithout(
-                                log.state(), header, site, authority.role().name());
+                        || StorageFailoverManager.isLost(stateStore.state(), header)
+                        || RetentionService.acceptsRowWithoutPiece(
+                                stateStore.state(), header, site, authority.role().name());
     }
 
     private static PiecePresenceCheck durableAt(
             Optional<ChunkStore> store,
-            NodeRpcClients peers,
-            RaftClusterStateStore log,
+            NodeRpcClients rpcClients,
+            RaftClusterStateStore stateStore,
             Site site) {
         return header -> {
             // A store that has left its pool is given no more pieces.
             if (store.isPresent()
-                    && (store.get().holds(header) || PoolQueries.of(log.state()).isEmpty())) {
+                    && (store.get().holds(header)
+                            || PoolQueries.all(stateStore.state()).isEmpty())) {
                 return store.get().holds(header);
             }
-            StateQueries lookup = StateQueries.in(log.state());
-            for (var device : lookup.devices()) {
-                Optional<Endpoint> endpoint = lookup.at(device.storage(), site);
+            StateQueries queries = StateQueries.of(stateStore.state());
+            for (var device : queries.devices()) {
+                Optional<Endpoint> endpoint = queries.addressAt(device.storage(), site);
                 if (endpoint.isPresent()) {
-                    if (peers.storage(endpoint.get()).keeps(new UUID(0, 0), header)) {
+                    if (rpcClients.storage(endpoint.get()).keeps(new UUID(0, 0), header)) {
                         return true;
                     }
                 }
@@ -214,8 +217,11 @@ final class ChunkStoreServer {
      *
      * @return a supplier of health facts about that copy
      */
-    Supplier<List<Fact>> copyRecord(
-            RaftHost raft, RaftClusterStateStore log, EpochGuard guard, RaftEventFanout events)
+    Supplier<List<Fact>> startStateBackup(
+            RaftHost raft,
+            RaftClusterStateStore stateStore,
+            EpochGuard guard,
+            RaftEventFanout events)
             throws IOException {
         if (!config.is(NodeConfig.STORAGE)) {
             return List::of;
@@ -224,10 +230,10 @@ final class ChunkStoreServer {
                 parts.own(
                         new StateBackupWriter(
                                 config,
-                                () -> raft.readTail(log.lineage()),
+                                () -> raft.readTail(stateStore.lineage()),
                                 guard::max,
                                 core.clock));
-        events.to(copier);
+        events.addListener(copier);
         copier.start();
         return copier::facts;
     }

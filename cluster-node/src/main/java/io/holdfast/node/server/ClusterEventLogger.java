@@ -23,26 +23,26 @@ import org.slf4j.LoggerFactory;
 /** Logs cluster events as text: job outcomes, resource changes and operator actions. All nodes log the same events. */
 public final class ClusterEventLogger implements RaftHostEventListener {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLogger.class);
-    private static final int MOST_SAID = 500;
+    private static final int MAX_MESSAGE_CHARS = 500;
 
-    private final long since;
+    private final long startMicros;
 
     /** Logs only new events, not those replayed from disk at startup. */
     public ClusterEventLogger(InstantSource clock) {
-        this.since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        this.startMicros = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 
     @Override
     public void changed(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
-        if (timeMicros >= since) {
-            StateQueries lookup = StateQueries.in(state);
-            events.forEach(event -> line(lookup, event).ifPresent(LOG::info));
+        if (timeMicros >= startMicros) {
+            StateQueries queries = StateQueries.of(state);
+            events.forEach(event -> describe(queries, event).ifPresent(LOG::info));
         }
     }
 
     /** Returns the log line for an event, or empty if it would be redundant. */
-    static Optional<String> line(StateQueries lookup, StateChangeEvent event) {
+    static Optional<String> describe(StateQueries queries, StateChangeEvent event) {
         return switch (event) {
             // Written every second during a group restore. The leader logs the outcome.
             case StateChangeEvent.ResourceWritten e
@@ -60,28 +60,28 @@ public final class ClusterEventLogger implements RaftHostEventListener {
                                                     ? " was written again"
                                                     : " was changed"));
             case StateChangeEvent.ResourceRemoved e -> Optional.of(name(e.was()) + " was removed");
-            case StateChangeEvent.JobChanged e -> job(lookup, e.before(), e.now());
+            case StateChangeEvent.JobChanged e -> describeJob(queries, e.before(), e.now());
             case StateChangeEvent.ReplicationChanged e ->
                     Optional.of(
                             "Replication is " + e.now().mode() + ", and was " + e.before().mode());
-            case StateChangeEvent.Noted e -> Optional.of(noted(lookup, e.record()));
+            case StateChangeEvent.Noted e -> Optional.of(describeAudit(queries, e.record()));
         };
     }
 
     private static String name(Resource resource) {
-        return capital(resource.type().word()) + " " + LogSanitizer.of(resource.name());
+        return capitalize(resource.type().word()) + " " + LogSanitizer.of(resource.name());
     }
 
-    private static String capital(String word) {
+    private static String capitalize(String word) {
         return word.substring(0, 1).toUpperCase(Locale.ROOT) + word.substring(1);
     }
 
-    private static Optional<String> job(
-            StateQueries lookup, Optional<JobRecord> before, JobRecord job) {
+    private static Optional<String> describeJob(
+            StateQueries queries, Optional<JobRecord> before, JobRecord job) {
         String what =
-                (job.isLog() ? "WAL job" : capital(job.kind()))
+                (job.isLog() ? "WAL job" : capitalize(job.kind()))
                         + " of "
-                        + lookup.client(job.client())
+                        + queries.client(job.client())
                                 .map(c -> LogSanitizer.of(c.view().name()))
                                 .orElse("client " + job.client());
         if (before.map(JobRecord::state).orElse(null) != job.state()) {
@@ -96,7 +96,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
     }
 
     private static String outcome(JobRecord job) {
-        String said = LogSanitizer.of(job.message(), MOST_SAID);
+        String message = LogSanitizer.of(job.message(), MAX_MESSAGE_CHARS);
         return (job.state().isComplete()
                         ? ", "
                                 + job.totals().files()
@@ -106,12 +106,12 @@ public final class ClusterEventLogger implements RaftHostEventListener {
                                                 ? job.totals().sourceBytes()
                                                 : job.totals().bytesRead())
                         : "")
-                + (said.isEmpty() ? "" : " (" + said + ")");
+                + (message.isEmpty() ? "" : " (" + message + ")");
     }
 
-    private static String noted(StateQueries lookup, AuditRecord record) {
-        String subject = lookup.readable(record.subject());
-        return LogSanitizer.of(record.who() + ": " + record.what(), MOST_SAID)
+    private static String describeAudit(StateQueries queries, AuditRecord record) {
+        String subject = queries.withDisplayNames(record.subject());
+        return LogSanitizer.of(record.who() + ": " + record.what(), MAX_MESSAGE_CHARS)
                 + (subject.isEmpty() ? "" : " [" + LogSanitizer.of(subject) + "]");
     }
 }

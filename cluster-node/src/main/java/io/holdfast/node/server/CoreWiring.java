@@ -44,56 +44,57 @@ final class CoreWiring {
     final Timing timing;
     final IdleBackoff backoff;
     final SiteAuthority authority;
-    final Function<Endpoint, NodeApi> nodes;
+    final Function<Endpoint, NodeApi> restClients;
     final InstantSource clock;
     final Site site;
     final NodeStartupFiles files;
     final SiteRoleFile role;
-    final NodeStoreBinding ownStore;
+    final NodeStoreBinding storeBinding;
     final EpochGuard guard;
     final TlsMaterial tls;
     final RevocationList revocations;
     final UUID cluster;
     final SecurityAlarmLog alarms;
     final MasterBackupRecordFile mbrFile;
-    final NodeRpcClients peers;
+    final NodeRpcClients rpcClients;
     final UUID incarnation;
-    final PeerMonitor watch;
-    final SiteAckSender sender;
+    final PeerMonitor peerMonitor;
+    final SiteAckSender ackSender;
     final RaftEventFanout events;
     final RaftHost raft;
-    final RaftClusterStateStore log;
-    final SiteSwitchSteps actions;
+    final RaftClusterStateStore stateStore;
+    final SiteSwitchSteps switchSteps;
 
-    CoreWiring(NodeParts parts, NodeConfig config, Timing timing, Consumer<String> fatal)
+    CoreWiring(NodeParts parts, NodeConfig config, Timing timing, Consumer<String> onFatal)
             throws IOException, ConfigException {
         this.config = config;
         this.timing = timing;
         backoff = new IdleBackoff(System::nanoTime, timing);
-        authority = new SiteAuthority(parts.late(SiteStateMachineDriver.class));
+        authority = new SiteAuthority(parts.lateReference(SiteStateMachineDriver.class));
         clock = timing.clock();
         site = config.site();
         files = new NodeStartupFiles(config);
-        role = files.role();
-        ownStore = new NodeStoreBinding(config);
-        ownStore.requirePresent();
-        guard = files.guard(role);
+        role = files.readRole();
+        storeBinding = new NodeStoreBinding(config);
+        storeBinding.requirePresent();
+        guard = files.openEpochGuard(role);
         tls = TlsMaterial.load(config.identity(), clock);
         revocations = RevocationList.open(config.data().resolve("revocations"), tls);
         revocations.current(false);
         tls.obey(revocations);
         cluster = tls.identity().cluster();
-        var lateLog = parts.late(RaftClusterStateStore.class);
+        var lateStateStore = parts.lateReference(RaftClusterStateStore.class);
         alarms =
                 new SecurityAlarmLog(
                         clock,
                         subject ->
-                                lateLog.ifBound()
+                                lateStateStore
+                                        .ifBound()
                                         .map(known ->
-                                                StateQueries.in(known.state()).subject(subject))
+                                                StateQueries.of(known.state()).displayName(subject))
                                         .orElse(subject));
         mbrFile = parts.own(MasterBackupRecordFile.open(config.mbr(), config.identity(), cluster));
-        peers =
+        rpcClients =
                 parts.own(
                         new NodeRpcClients(
                                 tls,
@@ -101,15 +102,15 @@ final class CoreWiring {
                                 mbrFile::current,
                                 alarms,
                                 clock,
-                                () -> lateLog.get().state()));
+                                () -> lateStateStore.get().state()));
         ChannelCache siteChannels = parts.own(new ChannelCache(tls, alarms));
 
         // Raft and its listeners
         Path raftFolder = config.data().resolve("raft");
         incarnation = RaftStorageIncarnation.readOrCreate(raftFolder, UUID::randomUUID);
         PromotionEligibilityTracker admission = PromotionEligibilityTracker.of(raftFolder);
-        var lateRaft = parts.late(RaftHost.class);
-        watch =
+        var lateRaft = parts.lateReference(RaftHost.class);
+        peerMonitor =
                 new PeerMonitor(
                         config.node(),
                         site,
@@ -118,8 +119,8 @@ final class CoreWiring {
                         siteChannels,
                         alarms,
                         clock);
-        parts.own(watch::close);
-        sender =
+        parts.own(peerMonitor::close);
+        ackSender =
                 parts.own(
                         new SiteAckSender(
                                 config.node(),
@@ -130,15 +131,15 @@ final class CoreWiring {
                                                 .flatMap(host -> host.leader(lineage))
                                                 .filter(id -> !id.equals(config.node()))
                                                 .flatMap(mbrFile.current()::node)
-                                                .map(watch::channel),
+                                                .map(peerMonitor::channel),
                                 answer -> {
                                     if (answer.admitted()) {
                                         admission.admit();
                                     }
                                 }));
         events = new RaftEventFanout();
-        events.to(new ClusterEventLogger(clock));
-        events.to(
+        events.addListener(new ClusterEventLogger(clock));
+        events.addListener(
                 new RaftHostEventListener() {
                     @Override
                     public void leaderReady(UUID lineage, long term) {
@@ -153,38 +154,38 @@ final class CoreWiring {
                                 raftFolder,
                                 config.listen().at(config.listen().raft()),
                                 tls,
-                                files.settings(),
+                                files.raftSettings(),
                                 clock,
-                                fatal,
-                                sender,
+                                onFatal,
+                                ackSender,
                                 events));
         lateRaft.bind(raft);
-        log =
+        stateStore =
                 new RaftClusterStateStore(
                         raft,
                         role.lineage(),
                         guard::max,
                         authority::higherEpochSeen,
                         alarms,
-                        new MixedVersionGuard(watch::versions));
-        lateLog.bind(log);
-        actions =
+                        new MixedVersionGuard(peerMonitor::versions));
+        lateStateStore.bind(stateStore);
+        switchSteps =
                 new SiteSwitchSteps(
                         config.node(),
                         site,
                         mbrFile::current,
                         guard,
                         raft,
-                        sender,
-                        watch,
+                        ackSender,
+                        peerMonitor,
                         admission,
                         config.roleFile(),
                         config.data().resolve("site"));
 
-        actions.closedState().ifPresent(log::remember);
+        switchSteps.lastClosedState().ifPresent(stateStore::setLastKnownState);
         var pool = TlsIdentity.pool(tls);
         parts.own(pool::shutdownNow);
-        nodes = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
+        restClients = endpoint -> RestClient.of(pool, new TlsIdentity(tls), endpoint).api();
     }
 
     InetSocketAddress address(int port) {

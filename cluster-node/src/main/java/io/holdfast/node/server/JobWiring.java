@@ -21,64 +21,79 @@ import java.util.function.Supplier;
 
 /** Wires the parts that schedule and run jobs, and that replicate their records. */
 final class JobWiring {
-    final JobProgressTracker journal;
-    final MethodPushService methods;
+    final JobProgressTracker progressTracker;
+    final MethodPushService methodPush;
     final Optional<AgentCertIssuer> issuer;
     final JobRunner runner;
-    final DrProtectionRecorder marker;
-    final CatalogReplicator catalogs;
-    final DialInListener roaming;
+    final DrProtectionRecorder protectionRecorder;
+    final CatalogReplicator catalogReplicator;
+    final DialInListener dialInListener;
     final JobScheduler scheduler;
     final WalShipping wal;
 
-    /** {@link ServiceWiring} owns {@link #methods} and {@link #roaming}, which close before the site state machine. */
+    /** {@link ServiceWiring} owns {@link #methodPush} and {@link #dialInListener}, which close before the site state machine. */
     JobWiring(NodeParts parts, CoreWiring core, StorageWiring storage, Supplier<NodeApiService> api)
             throws IOException {
         NodeConfig config = core.config;
-        RaftClusterStateStore log = core.log;
+        RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
-        journal = new JobProgressTracker(config.data().resolve("job-logs"), clock);
+        progressTracker = new JobProgressTracker(config.data().resolve("job-logs"), clock);
         var methodPeers =
-                new NodeMethodPeers(config, core.mbrFile, core.watch, core.authority, core.nodes);
-        methods =
+                new NodeMethodPeers(
+                        config, core.mbrFile, core.peerMonitor, core.authority, core.restClients);
+        methodPush =
                 new MethodPushService(
-                        config, core.mbrFile.current(), log::state, core.peers, methodPeers, clock);
-        roaming = new DialInListener(config, core.tls, log::state, core.alarms);
+                        config,
+                        core.mbrFile.current(),
+                        stateStore::state,
+                        core.rpcClients,
+                        methodPeers,
+                        clock);
+        dialInListener = new DialInListener(config, core.tls, stateStore::state, core.alarms);
         issuer = core.files.agentIssuer(clock);
         var credentials =
                 new AgentCredentialUpdater(
-                        config, core.tls, issuer, core.revocations, log::state, clock);
+                        config, core.tls, issuer, core.revocations, stateStore::state, clock);
         JobRunner.Preparation preparation =
                 (job, lines) -> {
-                    roaming.requireAdmitted(job);
-                    credentials.renewIfRefused(job, core.peers);
-                    methods.prepare(job, lines);
+                    dialInListener.requireAdmitted(job);
+                    credentials.renewIfRefused(job, core.rpcClients);
+                    methodPush.prepare(job, lines);
                 };
         runner =
                 parts.own(
                         new JobRunner(
-                                log,
-                                core.peers,
-                                journal,
+                                stateStore,
+                                core.rpcClients,
+                                progressTracker,
                                 core.alarms,
                                 core.authority::mayCommand,
                                 preparation,
-                                core.timing.of(Timing.Wait.AGENT_LOST)));
-        marker =
+                                core.timing.durationOf(Timing.Wait.AGENT_LOST)));
+        protectionRecorder =
                 new DrProtectionRecorder(
-                        log, core.peers, () -> storage.shipping.isProtectionHurt(core.watch));
-        catalogs = new CatalogReplicator(log::state, core.peers, core.timing);
+                        stateStore,
+                        core.rpcClients,
+                        () -> storage.shipping.isReplicaDamaged(core.peerMonitor));
+        catalogReplicator = new CatalogReplicator(stateStore::state, core.rpcClients, core.timing);
         scheduler =
                 new JobScheduler(
-                        log::state,
+                        stateStore::state,
                         clock,
                         backup -> api.get().startScheduled(backup),
                         rehearsal -> api.get().rehearse(rehearsal),
-                        runner::isAtWork,
+                        runner::isAgentActive,
                         runner::isReading,
-                        roaming::isConnected,
-                        catalogs::silent,
+                        dialInListener::isConnected,
+                        catalogReplicator::unreachableCatalogs,
                         runner::capacityOf);
-        wal = new WalShipping(log, core.peers, runner, journal, core.authority::serves, clock);
+        wal =
+                new WalShipping(
+                        stateStore,
+                        core.rpcClients,
+                        runner,
+                        progressTracker,
+                        core.authority::serves,
+                        clock);
     }
 }

@@ -57,83 +57,83 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The background tasks of the active site's leader: running jobs, marking pieces protected, syncing catalogs, adding members and
- * monitoring replication. They run only while the site state machine allows it ({@link #allow}) and this node is the Raft leader.
+ * monitoring replication. They run only while the site state machine allows it ({@link #enable}) and this node is the Raft leader.
  * Each has its own thread, so an unresponsive peer blocks no other task.
  */
 public final class LeaderBackgroundTasks
         implements SiteDependencies.Services, RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBackgroundTasks.class);
-    private static final Duration FAST = Duration.ofMillis(100);
-    private static final Duration SLOW = Duration.ofMillis(500);
+    private static final Duration FAST_INTERVAL = Duration.ofMillis(100);
+    private static final Duration SLOW_INTERVAL = Duration.ofMillis(500);
 
     /** How long in-sync catalogs go unchecked while the cluster state is unchanged. */
-    private static final Duration QUIET = Duration.ofSeconds(2);
+    private static final Duration CATALOG_RECHECK_INTERVAL = Duration.ofSeconds(2);
 
     /** How long a write may wait for the other site's acknowledgement. */
-    private static final Duration IN_TIME = Duration.ofSeconds(3);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
 
     /** How long the other site may be silent while no write is pending. */
-    private static final Duration SILENT = SiteAckSender.SELDOM.plusSeconds(1);
+    private static final Duration MAX_PEER_SILENCE = SiteAckSender.SELDOM.plusSeconds(1);
 
-    private static final Duration BOOTSTRAP_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration BOOTSTRAP_TIMEOUT = Duration.ofSeconds(30);
 
-    private final OwnedThreads oneOffs = new OwnedThreads();
-    private final String self;
+    private final OwnedThreads oneOffThreads = new OwnedThreads();
+    private final String nodeId;
     private final Site site;
     private final RaftHost raft;
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final RaftMembershipManager membership;
-    private final SiteSwitchSteps actions;
+    private final SiteSwitchSteps switchSteps;
     private final NodeSiteRpcHandler handler;
-    private final JobRunner jobs;
-    private final DrProtectionRecorder marker;
-    private final CatalogReplicator pump;
+    private final JobRunner jobRunner;
+    private final DrProtectionRecorder protectionRecorder;
+    private final CatalogReplicator catalogReplicator;
     private final Supplier<Mbr> mbr;
-    private final List<Resource> seed;
+    private final List<Resource> initialResources;
     private final InstantSource clock;
     private final List<Thread> threads = new ArrayList<>();
     private final IdleBackoff backoff;
     private final SiteAuthority authority;
-    private final TopologyManager roster;
-    private final Predicate<Duration> overdue;
+    private final TopologyManager topology;
+    private final Predicate<Duration> hasOverdueWrite;
     private final Supplier<List<LeaderTask>> tasks;
-    private @Nullable Epoch allowed;
-    private @Nullable SiteAckWaiter protection;
-    private volatile long levelIndex = -1;
-    private volatile long levelNanos;
-    private boolean working;
+    private @Nullable Epoch allowedEpoch;
+    private @Nullable SiteAckWaiter ackWaiter;
+    private volatile long catalogSyncIndex = -1;
+    private volatile long catalogSyncNanos;
+    private boolean running;
     private volatile boolean ready;
     private volatile boolean closed;
 
     /**
-     * @param overdue whether a write has waited longer than a limit; the other site then counts as late even if it is alive
+     * @param hasOverdueWrite whether a write has waited longer than a limit; the other site then counts as late even if it is alive
      * @param tasks the tasks of the services, which are built after this
      */
     LeaderBackgroundTasks(
             CoreWiring core,
             JobWiring jobs,
             NodeSiteRpcHandler handler,
-            TopologyManager roster,
-            Predicate<Duration> overdue,
+            TopologyManager topology,
+            Predicate<Duration> hasOverdueWrite,
             Supplier<List<LeaderTask>> tasks)
             throws IOException {
-        this.self = core.config.node();
+        this.nodeId = core.config.node();
         this.site = core.site;
         this.raft = core.raft;
-        this.log = core.log;
-        this.actions = core.actions;
+        this.stateStore = core.stateStore;
+        this.switchSteps = core.switchSteps;
         this.clock = core.clock;
         this.backoff = core.backoff;
         this.authority = core.authority;
         this.mbr = core.mbrFile::current;
-        this.seed = core.files.seed();
-        this.membership = new RaftMembershipManager(site, raft, log, core.watch, mbr);
-        this.jobs = jobs.runner;
-        this.marker = jobs.marker;
-        this.pump = jobs.catalogs;
+        this.initialResources = core.files.initialResources();
+        this.membership = new RaftMembershipManager(site, raft, stateStore, core.peerMonitor, mbr);
+        this.jobRunner = jobs.runner;
+        this.protectionRecorder = jobs.protectionRecorder;
+        this.catalogReplicator = jobs.catalogReplicator;
         this.handler = handler;
-        this.roster = roster;
-        this.overdue = overdue;
+        this.topology = topology;
+        this.hasOverdueWrite = hasOverdueWrite;
         this.tasks = tasks;
     }
 
@@ -141,60 +141,63 @@ public final class LeaderBackgroundTasks
 
     /** Called by the site state machine when this site owns the epoch. */
     @Override
-    public synchronized void allow(Epoch epoch) {
-        allowed = epoch;
-        if (!raft.isOpen(log.lineage())) {
-            if (epoch.n() == 1 && mbr.get().nodes(site).getFirst().id().equals(self)) {
-                oneOffs.start("bootstrap", () -> bootstrap(epoch));
+    public synchronized void enable(Epoch epoch) {
+        allowedEpoch = epoch;
+        if (!raft.isOpen(stateStore.lineage())) {
+            if (epoch.n() == 1 && mbr.get().nodes(site).getFirst().id().equals(nodeId)) {
+                oneOffThreads.start("bootstrap", () -> bootstrap(epoch));
             }
-        } else if (raft.isLeader(log.lineage())) {
-            leaderReady(log.lineage(), raft.term(log.lineage()));
+        } else if (raft.isLeader(stateStore.lineage())) {
+            leaderReady(stateStore.lineage(), raft.term(stateStore.lineage()));
         }
     }
 
     /** Called by the site state machine when this site no longer owns the epoch. */
     @Override
-    public synchronized void forbid() {
-        allowed = null;
+    public synchronized void disable() {
+        allowedEpoch = null;
         stopWork();
     }
 
     @Override
     public synchronized void leaderReady(UUID lineage, long term) {
-        if (!lineage.equals(log.lineage()) || closed) {
+        if (!lineage.equals(stateStore.lineage()) || closed) {
             return;
         }
-        Epoch epoch = allowed;
+        Epoch epoch = allowedEpoch;
         if (epoch == null) {
             if (mbr.get().nodes(Site.WITNESS).isEmpty()) {
-                handLeadershipHome(lineage); // with a witness, the site state machine places the leader
+                transferToActiveSite(
+                        lineage); // with a witness, the site state machine places the leader
             }
             return;
         }
-        SiteAckWaiter old = protection;
-        if (old != null && (!old.book().epoch().equals(epoch) || isOfOtherSites(old))) {
+        SiteAckWaiter old = ackWaiter;
+        if (old != null && (!old.book().epoch().equals(epoch) || hasStaleMembers(old))) {
             old.close();
-            protection = null;
+            ackWaiter = null;
         }
-        if (protection == null) {
-            SiteAckWaiter next = new SiteAckWaiter(book(mbr.get(), site, self, lineage, epoch));
-            protection = next;
+        if (ackWaiter == null) {
+            SiteAckWaiter next =
+                    new SiteAckWaiter(newAckTracker(mbr.get(), site, nodeId, lineage, epoch));
+            ackWaiter = next;
             handler.watch(Optional.of(next));
-            log.acknowledged(new SiteAckProgress(next, log.appliedIndex()));
+            stateStore.setAckProgress(new SiteAckProgress(next, stateStore.appliedIndex()));
         }
         startWork();
     }
 
     /** An entry is protected once a quorum of each site has it; this leader counts towards its own site's. */
-    static SiteAckTracker book(Mbr mbr, Site site, String self, UUID lineage, Epoch epoch) {
-        Set<String> peers = ids(mbr, site.peer());
-        Set<String> own = ids(mbr, site);
+    static SiteAckTracker newAckTracker(
+            Mbr mbr, Site site, String nodeId, UUID lineage, Epoch epoch) {
+        Set<String> peers = nodeIds(mbr, site.peer());
+        Set<String> own = nodeIds(mbr, site);
         int ownQuorum = own.size() / 2 + 1;
-        own.remove(self);
+        own.remove(nodeId);
         return new SiteAckTracker(lineage, epoch, peers, peers.size() / 2 + 1, own, ownQuorum - 1);
     }
 
-    private static Set<String> ids(Mbr mbr, Site of) {
+    private static Set<String> nodeIds(Mbr mbr, Site of) {
         return mbr.nodes(of).stream()
                 .map(NodeAddress::id)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -202,13 +205,13 @@ public final class LeaderBackgroundTasks
 
     @Override
     public synchronized void notLeader(UUID lineage) {
-        if (!lineage.equals(log.lineage())) {
+        if (!lineage.equals(stateStore.lineage())) {
             return;
         }
-        SiteAckWaiter old = protection;
-        protection = null;
+        SiteAckWaiter old = ackWaiter;
+        ackWaiter = null;
         handler.watch(Optional.empty());
-        log.acknowledged(SiteAckProgress.NOTHING);
+        stateStore.setAckProgress(SiteAckProgress.NOT_LEADER);
         if (old != null) {
             old.close();
         }
@@ -216,18 +219,18 @@ public final class LeaderBackgroundTasks
     }
 
     /** Transfers leadership to the active site after a node of the passive site was elected. */
-    private void handLeadershipHome(UUID lineage) {
-        oneOffs.start(
+    private void transferToActiveSite(UUID lineage) {
+        oneOffThreads.start(
                 "hand-home",
                 () -> {
-                    ClusterState state = log.state();
+                    ClusterState state = stateStore.state();
                     Site active = state.epoch().site();
                     if (state.isSeeded() && active != site) {
-                        actions.preferWhile(
+                        switchSteps.transferLeadershipWhile(
                                 () ->
                                         !closed
                                                 && raft.isLeader(lineage)
-                                                && log.state().epoch().site() == active,
+                                                && stateStore.state().epoch().site() == active,
                                 () -> lineage,
                                 active);
                     }
@@ -241,11 +244,11 @@ public final class LeaderBackgroundTasks
     }
 
     private void startWork() {
-        if (working) {
+        if (running) {
             return;
         }
-        working = true;
-        LOG.info("Node {} leads site {} and begins its work", self, site.word());
+        running = true;
+        LOG.info("Node {} leads site {} and begins its work", nodeId, site.word());
         threads.add(
                 Thread.ofVirtual()
                         .name("leader-start")
@@ -254,34 +257,34 @@ public final class LeaderBackgroundTasks
                                 ensureSeeded();
                                 ensureSuspended();
                                 ready = true;
-                                jobs.start();
+                                jobRunner.start();
                             } catch (InterruptedException e) {
                                 LOG.debug("stopped while starting");
                             } catch (IOException | RuntimeException e) {
                                 LOG.error("Cannot finish initializing the cluster state", e);
                             }
                         }));
-        loop(LeaderTask.of("protector", FAST, marker::round));
-        loop(LeaderTask.of("catalog-pump", FAST, this::levelCatalogs));
-        loop(LeaderTask.of("adoption", SLOW, this::followSites));
-        loop(LeaderTask.of("storages", SLOW, this::tellStoragesApart));
-        loop(LeaderTask.of("drain", Duration.ofSeconds(1), this::takeBackDrain));
-        tasks.get().forEach(this::loop);
+        startLoop(LeaderTask.of("protector", FAST_INTERVAL, protectionRecorder::runOnce));
+        startLoop(LeaderTask.of("catalog-pump", FAST_INTERVAL, this::syncCatalogs));
+        startLoop(LeaderTask.of("adoption", SLOW_INTERVAL, this::syncMembership));
+        startLoop(LeaderTask.of("storages", SLOW_INTERVAL, this::resolveDuplicateStorage));
+        startLoop(LeaderTask.of("drain", Duration.ofSeconds(1), this::abortOrphanedDrain));
+        tasks.get().forEach(this::startLoop);
     }
 
     private void stopWork() {
-        if (!working) {
+        if (!running) {
             return;
         }
-        working = false;
+        running = false;
         ready = false;
-        LOG.info("Node {} stops its work as leader", self);
-        jobs.stop();
+        LOG.info("Node {} stops its work as leader", nodeId);
+        jobRunner.stop();
         threads.forEach(Thread::interrupt);
         threads.clear();
     }
 
-    private void loop(LeaderTask task) {
+    private void startLoop(LeaderTask task) {
         Runnable round = task.factory().get();
         threads.add(
                 Thread.ofVirtual()
@@ -289,16 +292,16 @@ public final class LeaderBackgroundTasks
                         .start(() -> {
                             while (!Thread.currentThread().isInterrupted()) {
                                 try {
-                                    if (log.state().isSeeded() && authority.mayCommand()) {
+                                    if (stateStore.state().isSeeded() && authority.mayCommand()) {
                                         round.run();
                                     }
-                                    backoff.rest(task.period(), task.idlePeriod());
+                                    backoff.sleep(task.period(), task.idlePeriod());
                                 } catch (InterruptedException e) {
                                     return;
                                 } catch (RuntimeException | OutOfMemoryError e) {
                                     // Running out of direct memory does not end the process.
                                     LOG.warn("{}: {}", task.name(), e.toString(), e);
-                                    if (!sleepQuietly(SLOW)) {
+                                    if (!sleepQuietly(SLOW_INTERVAL)) {
                                         return;
                                     }
                                 }
@@ -318,19 +321,19 @@ public final class LeaderBackgroundTasks
     // Bootstrap
 
     private void bootstrap(Epoch epoch) {
-        long patience = System.nanoTime() + BOOTSTRAP_PATIENCE.toNanos();
+        long deadline = System.nanoTime() + BOOTSTRAP_TIMEOUT.toNanos();
         int own = mbr.get().nodes(site).size();
-        while (!closed && !raft.isOpen(log.lineage())) {
-            boolean patient = System.nanoTime() < patience;
+        while (!closed && !raft.isOpen(stateStore.lineage())) {
+            boolean patient = System.nanoTime() < deadline;
             try {
-                actions.openLineage(log.lineage(), epoch, patient ? own : own / 2 + 1);
+                switchSteps.openLineage(stateStore.lineage(), epoch, patient ? own : own / 2 + 1);
                 return;
             } catch (IOException e) {
                 LOG.info("Waiting to create the initial Raft group: {}", e.getMessage());
             } catch (RuntimeException e) {
                 LOG.error("Cannot create the initial Raft group", e);
             }
-            if (!sleepQuietly(SLOW)) {
+            if (!sleepQuietly(SLOW_INTERVAL)) {
                 return;
             }
         }
@@ -338,21 +341,21 @@ public final class LeaderBackgroundTasks
 
     /** Writes the first epoch, the MBR and the resources from {@code init}. Idempotent. */
     private void ensureSeeded() throws IOException, InterruptedException {
-        Epoch epoch = allowed;
+        Epoch epoch = allowedEpoch;
         if (epoch == null || epoch.n() != 1) {
             return;
         }
-        while (!log.state().isSeeded()) {
+        while (!stateStore.state().isSeeded()) {
             try {
-                actions.plant(
-                        log.lineage(),
+                switchSteps.seedInitialState(
+                        stateStore.lineage(),
                         epoch,
                         mbr.get(),
-                        seed,
+                        initialResources,
                         ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
             } catch (SubmitException e) {
                 LOG.info("Still writing the initial state: {}", e.getMessage());
-                Thread.sleep(FAST);
+                Thread.sleep(FAST_INTERVAL);
             }
         }
     }
@@ -362,66 +365,69 @@ public final class LeaderBackgroundTasks
      * this.
      */
     private void ensureSuspended() throws InterruptedException {
-        StateCommand.SetSuspended now = StateQueries.in(log.state()).suspensions(site);
-        if (!log.state().suspended().equals(now.clients())) {
-            log.submitWhileLeading(now, UUID.randomUUID());
+        StateCommand.SetSuspended now = StateQueries.of(stateStore.state()).suspensionCommand(site);
+        if (!stateStore.state().suspended().equals(now.clients())) {
+            stateStore.submitWhileLeading(now, UUID.randomUUID());
         }
     }
 
     // Membership
 
     /** Keeps the acknowledgement tracker and the Raft group in line with the MBR. */
-    private void followSites() {
+    private void syncMembership() {
         synchronized (this) {
-            SiteAckWaiter current = protection;
-            if (current != null && isOfOtherSites(current)) {
-                leaderReady(log.lineage(), raft.term(log.lineage()));
+            SiteAckWaiter current = ackWaiter;
+            if (current != null && hasStaleMembers(current)) {
+                leaderReady(stateStore.lineage(), raft.term(stateStore.lineage()));
             }
         }
-        roster.finishRemoval();
-        if (log.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
-            membership.adopt();
+        topology.finishRemoval();
+        if (stateStore.state().mbr().filter(m -> m.revision() != mbr.get().revision()).isEmpty()) {
+            membership.adoptReadyNodes();
         }
     }
 
-    private boolean isOfOtherSites(SiteAckWaiter watch) {
-        return !watch.book().otherSite().equals(ids(mbr.get(), site.peer()));
+    private boolean hasStaleMembers(SiteAckWaiter waiter) {
+        return !waiter.book().otherSite().equals(nodeIds(mbr.get(), site.peer()));
     }
 
     /**
      * If a node has acknowledged from two Raft storages, one of them is lost, and only a newer log entry shows which. Writes
      * such an entry in case the cluster is idle.
      */
-    private void tellStoragesApart() {
+    private void resolveDuplicateStorage() {
         SiteAckWaiter current;
         synchronized (this) {
-            current = protection;
+            current = ackWaiter;
         }
         try {
             if (current != null
-                    && log.leads()
-                    && current.book().waitsForEntry(raft.lastIndex(log.lineage()))) {
-                log.submit(
+                    && stateStore.isLeader()
+                    && current.book().waitsForEntry(raft.lastIndex(stateStore.lineage()))) {
+                stateStore.submit(
                         new StateCommand.AuditNote(
-                                self,
+                                nodeId,
                                 "asked which storage of a node is alive",
-                                log.lineage().toString()));
+                                stateStore.lineage().toString()));
             }
         } catch (SubmitException.Unavailable | ApiException e) {
-            LOG.info("Cannot determine a node's current Raft storage; will retry: {}", e.getMessage());
+            LOG.info(
+                    "Cannot determine a node's current Raft storage; will retry: {}",
+                    e.getMessage());
         }
     }
 
     // Switchover
 
     /** Aborts a drain whose node is gone or could not abort it. */
-    private void takeBackDrain() {
-        Optional<PendingSwitchover> drain = log.state().draining();
+    private void abortOrphanedDrain() {
+        Optional<PendingSwitchover> drain = stateStore.state().draining();
         if (drain.isPresent()
                 && authority.role() != SiteRole.DRAINING
-                && SwitchoverDrain.isLeftBehind(drain.get(), clock.instant())) {
+                && SwitchoverDrain.isStale(drain.get(), clock.instant())) {
             try {
-                log.submit(new StateCommand.SwitchAbort("who had prepared it did not end it"));
+                stateStore.submit(
+                        new StateCommand.SwitchAbort("who had prepared it did not end it"));
                 LOG.warn("Rolled back an interrupted switchover: {}", drain.get());
             } catch (ApiException e) {
                 LOG.info("An interrupted switchover was not rolled back: {}", e.getMessage());
@@ -431,12 +437,12 @@ public final class LeaderBackgroundTasks
 
     @Override
     public String agentOf(JobRecord job) {
-        return JobPlanner.agentOf(StateQueries.in(log.state()), job).toString();
+        return JobPlanner.agentOf(StateQueries.of(stateStore.state()), job).toString();
     }
 
     @Override
     public void checkpoint(JobRecord job) throws RemoteException {
-        jobs.checkpoint(job);
+        jobRunner.checkpoint(job);
     }
 
     // Replication
@@ -445,21 +451,22 @@ public final class LeaderBackgroundTasks
      * Replicates rows between catalogs. Every row write is followed by a log entry, so without new entries, in-sync catalogs need
      * not be polled ten times a second.
      */
-    private void levelCatalogs() {
-        long index = log.appliedIndex();
+    private void syncCatalogs() {
+        long index = stateStore.appliedIndex();
         long now = System.nanoTime();
-        if (index != levelIndex || now - levelNanos > QUIET.toNanos()) {
-            levelIndex = pump.round() ? index : -1;
-            levelNanos = now;
+        if (index != catalogSyncIndex
+                || now - catalogSyncNanos > CATALOG_RECHECK_INTERVAL.toNanos()) {
+            catalogSyncIndex = catalogReplicator.runOnce() ? index : -1;
+            catalogSyncNanos = now;
         }
     }
 
     /** Notifies the site state machine when the other site acknowledges in time. */
     @Override
-    public void watchReplication(SiteStateMachineDriver controller) {
+    public void checkReplication(SiteStateMachineDriver controller) {
         List<String> passive = mbr.get().nodes(site.peer()).stream().map(NodeAddress::id).toList();
-        if (!overdue.test(IN_TIME)
-                && handler.heardWithin(passive, SILENT) >= passive.size() / 2 + 1) {
+        if (!hasOverdueWrite.test(ACK_TIMEOUT)
+                && handler.countAckedWithin(passive, MAX_PEER_SILENCE) >= passive.size() / 2 + 1) {
             controller.post(new SiteEvent.PeerInTime());
         }
     }
@@ -467,18 +474,18 @@ public final class LeaderBackgroundTasks
     /** Commits the replication status, if this node is the leader. */
     @Override
     public void commitReplication(ReplicationState state) throws InterruptedException {
-        while (!closed && !(log.leads() && log.state().isSeeded())) {
-            if (raft.leader(log.lineage()).filter(id -> !id.equals(self)).isPresent()) {
+        while (!closed && !(stateStore.isLeader() && stateStore.state().isSeeded())) {
+            if (raft.leader(stateStore.lineage()).filter(id -> !id.equals(nodeId)).isPresent()) {
                 return;
             }
-            Thread.sleep(FAST);
+            Thread.sleep(FAST_INTERVAL);
         }
-        log.submitWhileLeading(
+        stateStore.submitWhileLeading(
                 new StateCommand.ReplStateChange(
                         new ReplicationStatus(
                                 ReplicationStatus.Mode.valueOf(state.name()),
                                 ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()),
-                                Math.max(0, log.protectedIndex()))),
+                                Math.max(0, stateStore.protectedIndex()))),
                 UUID.randomUUID());
     }
 
@@ -489,47 +496,47 @@ public final class LeaderBackgroundTasks
      */
     @Override
     public boolean awaitCaughtUp() throws InterruptedException {
-        long index = log.appliedIndex();
+        long index = stateStore.appliedIndex();
         Set<UUID> pieces =
-                log.state().awaitedPieces().stream()
+                stateStore.state().awaitedPieces().stream()
                         .map(j -> j.id())
                         .collect(Collectors.toCollection(TreeSet::new));
-        while (!closed && log.leads()) {
+        while (!closed && stateStore.isLeader()) {
             boolean caughtUp =
-                    log.protectedIndex() >= index
-                            && log.state().awaitedPieces().stream()
+                    stateStore.protectedIndex() >= index
+                            && stateStore.state().awaitedPieces().stream()
                                     .noneMatch(j -> pieces.contains(j.id()));
             try {
-                if (caughtUp && pump.round()) {
+                if (caughtUp && catalogReplicator.runOnce()) {
                     return true;
                 }
             } catch (ApiException e) {
                 LOG.debug("not in sync yet: {}", e.getMessage());
             }
-            Thread.sleep(FAST);
+            Thread.sleep(FAST_INTERVAL);
         }
         return false;
     }
 
     /** Whether the other site has all of the cluster state, chunks and catalog rows. */
     @Override
-    public boolean isLevel() {
-        long index = log.appliedIndex();
-        return log.state().awaitedPieces().isEmpty()
-                && pump.round()
-                && log.protectedIndex() >= index;
+    public boolean isInSync() {
+        long index = stateStore.appliedIndex();
+        return stateStore.state().awaitedPieces().isEmpty()
+                && catalogReplicator.runOnce()
+                && stateStore.protectedIndex() >= index;
     }
 
     /** Whether the replication backlog is small enough for a switchover. */
     @Override
-    public boolean lagBounded() {
-        return log.state().awaitedPieces().size() <= 100;
+    public boolean isLagBounded() {
+        return stateStore.state().awaitedPieces().size() <= 100;
     }
 
     @Override
     public void close() {
         closed = true;
-        forbid();
-        oneOffs.close();
+        disable();
+        oneOffThreads.close();
     }
 }

@@ -11,10 +11,10 @@ import java.util.function.Supplier;
  */
 record LeaderTask(String name, Duration period, Duration idlePeriod, Supplier<Runnable> factory) {
     /** Shorter than a channel's one-minute idle timeout, because a new handshake costs more than a round. */
-    static final Duration IDLE = Duration.ofSeconds(50);
+    static final Duration DEFAULT_IDLE_PERIOD = Duration.ofSeconds(50);
 
     /** A task that keeps its state from one leadership to the next. */
     static LeaderTask of(String name, Duration period, Runnable round) {
-        return new LeaderTask(name, period, IDLE, () -> round);
+        return new LeaderTask(name, period, DEFAULT_IDLE_PERIOD, () -> round);
     }
 }

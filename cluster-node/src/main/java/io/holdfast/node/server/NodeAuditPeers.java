@@ -18,36 +18,36 @@ import java.util.function.Function;
 
 /** The {@link AuditPeers} of a running node. */
 record NodeAuditPeers(
-        String self,
-        RaftClusterStateStore log,
-        SiteStateMachineDriver site,
-        PeerMonitor watch,
-        Function<Endpoint, NodeApi> nodes)
+        String nodeId,
+        RaftClusterStateStore stateStore,
+        SiteStateMachineDriver siteDriver,
+        PeerMonitor peerMonitor,
+        Function<Endpoint, NodeApi> restClients)
         implements AuditPeers {
     @Override
     public ClusterState state() {
-        return log.state();
+        return stateStore.state();
     }
 
     @Override
     public Optional<String> leader() {
-        return site.serves() ? Optional.of(self) : site.activeLeader();
+        return siteDriver.isServing() ? Optional.of(nodeId) : siteDriver.activeLeader();
     }
 
     @Override
     public void submit(StateCommand.DeedsNoted command) {
-        if (!site.serves() || state().draining().isPresent()) {
+        if (!siteDriver.isServing() || state().draining().isPresent()) {
             throw unavailable(
-                    self,
+                    nodeId,
                     "accepts no audit entries now: it is not the leader, or is switching over");
         }
-        log.submit(command, UUID.randomUUID());
+        stateStore.submit(command, UUID.randomUUID());
     }
 
     @Override
-    public List<String> others() {
+    public List<String> otherNodes() {
         ClusterState state = state();
-        return watch.all().stream()
+        return peerMonitor.all().stream()
                 .map(seen -> seen.node().id())
                 .filter(id ->
                         state.mbr().flatMap(m -> m.siteOf(id)).filter(state::isAbandoned).isEmpty())
@@ -55,19 +55,19 @@ record NodeAuditPeers(
     }
 
     @Override
-    public boolean isThere(String node) {
-        return seen(node).filter(PeerMonitor.PeerStatus::reachable).isPresent();
+    public boolean isReachable(String node) {
+        return peerStatus(node).filter(PeerMonitor.PeerStatus::reachable).isPresent();
     }
 
     @Override
-    public AuditApi ask(String node) {
+    public AuditApi clientFor(String node) {
         NodeAddress address =
-                seen(node).orElseThrow(() -> unavailable(node, "is not a member")).node();
-        return nodes.apply(Endpoint.of(address.host(), address.restPort()));
+                peerStatus(node).orElseThrow(() -> unavailable(node, "is not a member")).node();
+        return restClients.apply(Endpoint.of(address.host(), address.restPort()));
     }
 
-    private Optional<PeerMonitor.PeerStatus> seen(String node) {
-        return watch.all().stream().filter(s -> s.node().id().equals(node)).findFirst();
+    private Optional<PeerMonitor.PeerStatus> peerStatus(String node) {
+        return peerMonitor.all().stream().filter(s -> s.node().id().equals(node)).findFirst();
     }
 
     private static ApiException unavailable(String node, String why) {

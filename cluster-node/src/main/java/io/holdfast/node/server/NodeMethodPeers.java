@@ -18,22 +18,23 @@ import java.util.stream.Stream;
 record NodeMethodPeers(
         NodeConfig config,
         MasterBackupRecordFile mbr,
-        PeerMonitor watch,
+        PeerMonitor peerMonitor,
         SiteAuthority authority,
-        Function<Endpoint, NodeApi> nodes)
+        Function<Endpoint, NodeApi> restClients)
         implements MethodPushService.Peers {
 
-    private Stream<NodeAddress> at(Site site) {
-        return watch.all().stream()
+    private Stream<NodeAddress> reachableNodes(Site site) {
+        return peerMonitor.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .map(PeerMonitor.PeerStatus::node)
                 .filter(mbr.current().nodes(site)::contains);
     }
 
     @Override
-    public List<MethodApi> others() {
-        return Stream.concat(at(config.site()), at(config.site().peer()))
-                .<MethodApi>map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())))
+    public List<MethodApi> otherNodes() {
+        return Stream.concat(reachableNodes(config.site()), reachableNodes(config.site().peer()))
+                .<MethodApi>map(
+                        node -> restClients.apply(Endpoint.of(node.host(), node.restPort())))
                 .toList();
     }
 
@@ -42,12 +43,12 @@ record NodeMethodPeers(
      * does.
      */
     @Override
-    public boolean looksAfterAgents() {
+    public boolean managesAgents() {
         if (authority.serves()) {
             return true;
         }
         Optional<String> leader = authority.driver().get().activeLeader();
-        return at(config.site())
+        return reachableNodes(config.site())
                 .map(NodeAddress::id)
                 .noneMatch(id -> id.compareTo(config.node()) < 0 || leader.equals(Optional.of(id)));
     }

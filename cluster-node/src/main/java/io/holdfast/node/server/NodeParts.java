@@ -15,12 +15,12 @@ import org.slf4j.LoggerFactory;
 final class NodeParts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeParts.class);
 
-    private final Deque<AutoCloseable> owned = new ArrayDeque<>();
-    private final List<Late<?>> references = new ArrayList<>();
-    private final String node;
+    private final Deque<AutoCloseable> closeables = new ArrayDeque<>();
+    private final List<Late<?>> lateReferences = new ArrayList<>();
+    private final String nodeId;
 
-    NodeParts(String node) {
-        this.node = node;
+    NodeParts(String nodeId) {
+        this.nodeId = nodeId;
     }
 
     /** A reference to a part that is built after its users. Thread-safe. */
@@ -46,33 +46,33 @@ final class NodeParts implements AutoCloseable {
         public T get() {
             return part.orElseThrow(() ->
                     new ApiException(
-                            ApiException.Kind.UNAVAILABLE, "Node " + node + " is starting", ""));
+                            ApiException.Kind.UNAVAILABLE, "Node " + nodeId + " is starting", ""));
         }
     }
 
-    <T> Late<T> late(Class<T> type) {
+    <T> Late<T> lateReference(Class<T> type) {
         Late<T> reference = new Late<>(type);
-        references.add(reference);
+        lateReferences.add(reference);
         return reference;
     }
 
     /** Fails the node's startup if a late reference was never bound. */
     void requireBound() {
-        for (Late<?> late : references) {
+        for (Late<?> late : lateReferences) {
             Preconditions.checkState(late.part.isPresent(), "%s was never bound", late.type);
         }
     }
 
     synchronized <T extends AutoCloseable> T own(T part) {
-        owned.push(part);
+        closeables.push(part);
         return part;
     }
 
     /** Closes the parts in reverse order, each once. */
     @Override
     public synchronized void close() {
-        while (!owned.isEmpty()) {
-            AutoCloseable part = owned.pop();
+        while (!closeables.isEmpty()) {
+            AutoCloseable part = closeables.pop();
             try {
                 part.close();
             } catch (Exception e) {

@@ -38,25 +38,27 @@ final class NodeSelfReport {
     }
 
     NodeSiteStatus status() {
-        HostHealthReport machine = machine();
+        HostHealthReport machine = hostHealth();
         return new NodeSiteStatus(
                 core.site,
                 core.authority.role().name(),
-                Optional.of(core.log.lineage()),
-                core.watch.lastContactMicros().orElse(0L),
+                Optional.of(core.stateStore.lineage()),
+                core.peerMonitor.lastContactMicros().orElse(0L),
                 Release.CURRENT.toString(),
                 storage.shipping.report(),
                 machine,
                 core.authority.driver().get().state().config().revision());
     }
 
-    HostHealthReport machine() {
+    HostHealthReport hostHealth() {
         return new HostHealthReport(
                 ChronoUnit.MICROS.between(Instant.EPOCH, core.clock.instant()),
-                disks.look(),
-                certificates.ending(),
-                alerts.mute(),
-                storage.folder.flatMap(FolderChunkStore::bucket).map(ChunkStoreServer::bucket),
+                disks.disks(),
+                certificates.expiringSoon(),
+                alerts.unsentAlerts(),
+                storage.folderStore
+                        .flatMap(FolderChunkStore::bucket)
+                        .map(ChunkStoreServer::bucketState),
                 storage.intake(disks),
                 HandshakeLimiter.floods(),
                 core.alarms.alarms());

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /** A running node, as {@code holdfast server} starts it. Closing it stops its parts in reverse order. */
 public final class NodeServer implements AutoCloseable {
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
     private final NodeParts parts;
     private final CoreWiring core;
 
@@ -30,12 +30,12 @@ public final class NodeServer implements AutoCloseable {
      * @throws IOException with a message meant for the operator
      * @throws ConfigException if something that the configuration references is missing
      */
-    public static NodeServer start(NodeConfig config, Timing timing, Consumer<String> fatal)
+    public static NodeServer start(NodeConfig config, Timing timing, Consumer<String> onFatal)
             throws IOException, ConfigException {
         NodeParts parts = new NodeParts(config.node());
         try {
-            CoreWiring core = new CoreWiring(parts, config, timing, fatal);
-            wire(parts, core, fatal);
+            CoreWiring core = new CoreWiring(parts, config, timing, onFatal);
+            wire(parts, core, onFatal);
             return new NodeServer(parts, core);
         } catch (IOException | ConfigException | RuntimeException e) {
             parts.close();
@@ -43,26 +43,26 @@ public final class NodeServer implements AutoCloseable {
         }
     }
 
-    private static void wire(NodeParts parts, CoreWiring core, Consumer<String> fatal)
+    private static void wire(NodeParts parts, CoreWiring core, Consumer<String> onFatal)
             throws IOException, ConfigException {
-        var lateServices = parts.late(ServiceWiring.class);
-        var wholeApi = parts.late(NodeApi.class);
+        var lateServices = parts.lateReference(ServiceWiring.class);
+        var wholeApi = parts.lateReference(NodeApi.class);
         BooleanSupplier rehearsing =
-                () -> lateServices.ifBound().filter(s -> s.rehearsals.isUnderWay()).isPresent();
-        StorageWiring storage = new StorageWiring(parts, core, rehearsing, fatal);
+                () -> lateServices.ifBound().filter(s -> s.rehearsals.isRunning()).isPresent();
+        StorageWiring storage = new StorageWiring(parts, core, rehearsing, onFatal);
         JobWiring jobs = new JobWiring(parts, core, storage, () -> lateServices.get().api);
         SiteWiring site = new SiteWiring(parts, core, jobs, lateServices);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
 
-        core.backoff.stir(); // time spent opening a large store does not count as idle
+        core.backoff.recordActivity(); // time spent opening a large store does not count as idle
         site.start(parts, core);
         storage.startShipping(site.controller);
-        parts.own(services.alerts).start(site.controller, services.collector);
+        parts.own(services.alerts).start(site.controller, services.healthCollector);
         storage.startScrubbing();
         services.certificates.start(core.backoff);
         services.survivors.start();
-        parts.own(services.sync).start(core.backoff);
+        parts.own(services.auditSync).start(core.backoff);
         ApiWiring.start(parts, core, jobs, services, wholeApi);
         parts.own(services.rehearsals);
         parts.requireBound();
@@ -70,7 +70,7 @@ public final class NodeServer implements AutoCloseable {
 
     /** Blocks until {@link #close}. */
     void join() throws InterruptedException {
-        ended.await();
+        closed.await();
     }
 
     /** Exposed for tests, which mark the list as current on a node that has no leader. */
@@ -86,6 +86,6 @@ public final class NodeServer implements AutoCloseable {
     @Override
     public void close() {
         parts.close();
-        ended.countDown();
+        closed.countDown();
     }
 }

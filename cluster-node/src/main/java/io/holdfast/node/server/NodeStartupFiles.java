@@ -46,7 +46,7 @@ final class NodeStartupFiles {
     }
 
     /** Reads the persisted role. An unreadable or unmounted data folder is not lost, so its node must not be readmitted. */
-    SiteRoleFile role() throws IOException, ConfigException {
+    SiteRoleFile readRole() throws IOException, ConfigException {
         Path data = config.data();
         Optional<String> denied = UnreadableFileExplainer.denied(data);
         if (denied.isPresent()) {
@@ -83,7 +83,7 @@ final class NodeStartupFiles {
         return role.get();
     }
 
-    EpochGuard guard(SiteRoleFile role) throws IOException {
+    EpochGuard openEpochGuard(SiteRoleFile role) throws IOException {
         Path file = config.data().resolve("promise");
         boolean used = Files.exists(config.data().resolve("raft"));
         if (!Files.exists(file) && !used) {
@@ -92,7 +92,7 @@ final class NodeStartupFiles {
         return EpochGuard.open(file);
     }
 
-    RaftSettings settings() {
+    RaftSettings raftSettings() {
         RaftSettings base = RaftSettings.LOOPBACK;
         return new RaftSettings(
                 config.raft().electionMin(),
@@ -116,8 +116,8 @@ final class NodeStartupFiles {
         return new SiteStateMachineConfig(
                 config.site(),
                 config.node(),
-                ids(mbr, witness ? Site.LOCAL : config.site()),
-                ids(mbr, witness ? Site.DR : config.site().peer()),
+                nodeIds(mbr, witness ? Site.LOCAL : config.site()),
+                nodeIds(mbr, witness ? Site.DR : config.site().peer()),
                 config.replication().degrade().toMillis(),
                 Math.max(1, config.replication().stable().toMillis()),
                 SiteStateMachineConfig.ATTEMPT_MILLIS,
@@ -129,11 +129,11 @@ final class NodeStartupFiles {
                 mbr.leaving());
     }
 
-    private static Set<String> ids(Mbr mbr, Site site) {
+    private static Set<String> nodeIds(Mbr mbr, Site site) {
         return mbr.nodes(site).stream().map(NodeAddress::id).collect(Collectors.toSet());
     }
 
-    List<Resource> seed() throws IOException {
+    List<Resource> initialResources() throws IOException {
         if (config.seed().isEmpty()) {
             return List.of();
         }
@@ -155,12 +155,12 @@ final class NodeStartupFiles {
                         new SecureRandom()));
     }
 
-    CertificateManager certificates(
+    CertificateManager certificateManager(
             Optional<AgentCertIssuer> issuer,
             TlsMaterial tls,
             Optional<TlsMaterial> storageTls,
             RevocationList revocations,
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             Supplier<String> role,
             InstantSource clock)
             throws IOException {
@@ -169,6 +169,14 @@ final class NodeStartupFiles {
             others.add(TlsMaterial.load(config.rehearsalIdentity().get(), clock));
         }
         return new CertificateManager(
-                config, tls, others, issuer, revocations, log::state, log::submit, role, clock);
+                config,
+                tls,
+                others,
+                issuer,
+                revocations,
+                stateStore::state,
+                stateStore::submit,
+                role,
+                clock);
     }
 }

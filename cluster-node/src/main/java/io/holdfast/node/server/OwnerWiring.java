@@ -23,26 +23,26 @@ import org.slf4j.LoggerFactory;
 /** Wires the services for data owners, checks their verdicts, and sends their notifications while this node leads. */
 final class OwnerWiring implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerWiring.class);
-    private static final Duration CATALOG_PATIENCE = Duration.ofSeconds(3);
-    private static final Duration BUSY = Duration.ofSeconds(5);
-    private static final Duration CALM = Duration.ofSeconds(50);
+    private static final Duration CATALOG_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration BUSY_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(50);
 
     /** With {@link #VERDICT_BATCH_DELAY}, limits verdict checking to about half a CPU. */
-    private static final int AT_ONCE = 100;
+    private static final int VERDICT_BATCH_SIZE = 100;
 
-    private static final Duration PAUSE = Duration.ofMillis(300);
+    private static final Duration VERDICT_BATCH_DELAY = Duration.ofMillis(300);
 
     final OwnerService api;
     final PortalJobFeed feed;
-    private final Thread sender;
-    private final Thread checker;
+    private final Thread notifierThread;
+    private final Thread verdictThread;
 
     OwnerWiring(
             NodeConfig config,
             TlsMaterial tls,
             NodeApiService node,
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
             SiteStateMachineDriver controller,
             InstantSource clock)
             throws IOException {
@@ -51,33 +51,39 @@ final class OwnerWiring implements AutoCloseable {
                 config.site() == Site.WITNESS
                         ? SealingKey.random(new SecureRandom())
                         : SealingKey.of(ClusterFolderLayout.readClusterKey(config.identity()));
-        this.api = new OwnerService(node.serving(), log, node, tls, seal, clock);
+        this.api = new OwnerService(node.router(), stateStore, node, tls, seal, clock);
         this.feed =
                 new PortalJobFeed(
-                        log::state, at -> peers.catalog(at, CATALOG_PATIENCE), seal, clock);
-        OwnerNotifier post =
+                        stateStore::state,
+                        at -> rpcClients.catalog(at, CATALOG_TIMEOUT),
+                        seal,
+                        clock);
+        OwnerNotifier notifier =
                 new OwnerNotifier(
-                        log,
+                        stateStore,
                         OwnerMessageSender.of(config.node(), config.data(), tls.key()),
                         seal,
                         clock);
-        this.sender = Thread.ofVirtual().name("owner-post").start(() -> send(post, controller));
-        this.checker =
+        this.notifierThread =
+                Thread.ofVirtual()
+                        .name("owner-post")
+                        .start(() -> runNotifier(notifier, controller));
+        this.verdictThread =
                 Thread.ofPlatform()
                         .daemon()
                         .name("owner-verdicts")
-                        .unstarted(() -> check(api, controller));
+                        .unstarted(() -> runVerdictChecks(api, controller));
         if (config.site() != Site.WITNESS) {
-            checker.start();
+            verdictThread.start();
         }
     }
 
-    private static void check(OwnerService owners, SiteStateMachineDriver controller) {
+    private static void runVerdictChecks(OwnerService owners, SiteStateMachineDriver controller) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                controller.tempo().rest(BUSY, CALM);
-                while (owners.checkAhead(AT_ONCE)) {
-                    Thread.sleep(PAUSE);
+                controller.idleBackoff().sleep(BUSY_INTERVAL, IDLE_INTERVAL);
+                while (owners.preverifyVerdicts(VERDICT_BATCH_SIZE)) {
+                    Thread.sleep(VERDICT_BATCH_DELAY);
                 }
             } catch (InterruptedException e) {
                 return;
@@ -87,12 +93,12 @@ final class OwnerWiring implements AutoCloseable {
         }
     }
 
-    private static void send(OwnerNotifier post, SiteStateMachineDriver controller) {
+    private static void runNotifier(OwnerNotifier notifier, SiteStateMachineDriver controller) {
         while (!Thread.currentThread().isInterrupted()) {
             try {
-                controller.tempo().rest(BUSY, CALM);
-                if (controller.serves()) {
-                    post.round(controller::serves);
+                controller.idleBackoff().sleep(BUSY_INTERVAL, IDLE_INTERVAL);
+                if (controller.isServing()) {
+                    notifier.sendDue(controller::isServing);
                 }
             } catch (InterruptedException e) {
                 return;
@@ -104,7 +110,7 @@ final class OwnerWiring implements AutoCloseable {
 
     @Override
     public void close() {
-        sender.interrupt();
-        checker.interrupt();
+        notifierThread.interrupt();
+        verdictThread.interrupt();
     }
 }

@@ -11,52 +11,52 @@ import java.util.UUID;
 
 /** Forwards Raft events to components that are created after Raft has started. */
 final class RaftEventFanout implements RaftHostEventListener {
-    private final Set<RaftHostEventListener> targets =
+    private final Set<RaftHostEventListener> listeners =
             java.util.Collections.synchronizedSet(new LinkedHashSet<>());
 
-    void to(RaftHostEventListener target) {
-        targets.add(target);
+    void addListener(RaftHostEventListener listener) {
+        listeners.add(listener);
     }
 
-    private List<RaftHostEventListener> all() {
-        synchronized (targets) {
-            return List.copyOf(targets);
+    private List<RaftHostEventListener> snapshot() {
+        synchronized (listeners) {
+            return List.copyOf(listeners);
         }
     }
 
     @Override
     public void applied(UUID lineage, long term, long index, ClusterState state) {
-        all().forEach(t -> t.applied(lineage, term, index, state));
+        snapshot().forEach(t -> t.applied(lineage, term, index, state));
     }
 
     @Override
     public void changed(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
-        all().forEach(t -> t.changed(lineage, state, timeMicros, events));
+        snapshot().forEach(t -> t.changed(lineage, state, timeMicros, events));
     }
 
     @Override
     public void leaderReady(UUID lineage, long term) {
-        all().forEach(t -> t.leaderReady(lineage, term));
+        snapshot().forEach(t -> t.leaderReady(lineage, term));
     }
 
     @Override
     public void notLeader(UUID lineage) {
-        all().forEach(t -> t.notLeader(lineage));
+        snapshot().forEach(t -> t.notLeader(lineage));
     }
 
     @Override
     public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
-        all().forEach(t -> t.leaderChanged(lineage, nodeId, term));
+        snapshot().forEach(t -> t.leaderChanged(lineage, nodeId, term));
     }
 
     @Override
     public void noLeader(UUID lineage) {
-        all().forEach(t -> t.noLeader(lineage));
+        snapshot().forEach(t -> t.noLeader(lineage));
     }
 
     @Override
     public void membersChanged(UUID lineage) {
-        all().forEach(t -> t.membersChanged(lineage));
+        snapshot().forEach(t -> t.membersChanged(lineage));
     }
 }

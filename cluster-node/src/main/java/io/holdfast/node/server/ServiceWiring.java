@@ -43,20 +43,20 @@ import java.util.stream.Stream;
 
 /** Wires the services that build on the site state machine: health, status, audit, the core API and the leader's tasks. */
 final class ServiceWiring {
-    final WriteAckWaiter acks;
+    final WriteAckWaiter ackWaiter;
     final AuditSpool audit;
-    final AuditLogSync sync;
-    final AgentLivenessMonitor agents;
+    final AuditLogSync auditSync;
+    final AgentLivenessMonitor agentMonitor;
     final WebConsoleLauncher console;
     final AlertService alerts;
     final CertificateManager certificates;
     final NodeSelfReport selfReport;
-    final HealthCollector collector;
+    final HealthCollector healthCollector;
     final StatusService status;
     final RehearsalRunner rehearsals;
     final SurvivorMonitor survivors;
     final NodeApiService api;
-    final FileSearchService finder;
+    final FileSearchService fileSearch;
     final List<LeaderTask> leaderTasks;
 
     ServiceWiring(
@@ -68,62 +68,80 @@ final class ServiceWiring {
             Supplier<NodeApi> wholeApi)
             throws IOException {
         NodeConfig config = core.config;
-        RaftClusterStateStore log = core.log;
+        RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         SiteStateMachineDriver controller = site.controller;
-        acks =
+        ackWaiter =
                 new WriteAckWaiter(
-                        new WriteAckLogAdapter(log, controller, clock),
+                        new WriteAckLogAdapter(stateStore, controller, clock),
                         config.replication().degrade());
         Path auditFolder = config.data().resolve("audit");
-        audit = parts.own(new AuditSpool(auditFolder, config.node(), clock, core.backoff::stir));
-        sync =
+        audit =
+                parts.own(
+                        new AuditSpool(
+                                auditFolder, config.node(), clock, core.backoff::recordActivity));
+        auditSync =
                 new AuditLogSync(
                         auditFolder,
                         audit,
-                        new NodeAuditPeers(config.node(), log, controller, core.watch, core.nodes),
+                        new NodeAuditPeers(
+                                config.node(),
+                                stateStore,
+                                controller,
+                                core.peerMonitor,
+                                core.restClients),
                         clock);
-        parts.own(jobs.roaming);
-        agents = parts.own(AgentLivenessMonitor.start(core.site, log::state, core.timing));
+        parts.own(jobs.dialInListener);
+        agentMonitor =
+                parts.own(AgentLivenessMonitor.start(core.site, stateStore::state, core.timing));
         console = new WebConsoleLauncher(config);
-        parts.own(jobs.methods).start(core.backoff);
-        alerts = new AlertService(config, core.tls.key(), log, core.watch, wholeApi, core.timing);
+        parts.own(jobs.methodPush).start(core.backoff);
+        alerts =
+                new AlertService(
+                        config,
+                        core.tls.key(),
+                        stateStore,
+                        core.peerMonitor,
+                        wholeApi,
+                        core.timing);
         certificates =
-                core.files.certificates(
+                core.files.certificateManager(
                         jobs.issuer,
                         core.tls,
                         storage.tls,
                         core.revocations,
-                        log,
+                        stateStore,
                         controller::role,
                         clock);
         selfReport = new NodeSelfReport(core, storage, alerts, certificates);
         List<HealthSource> health =
                 List.of(
-                        () -> jobs.catalogs.facts().stream(),
+                        () -> jobs.catalogReplicator.facts().stream(),
                         () -> site.gc.facts().stream(),
-                        () -> ApprovalGate.facts(log.state(), core.revocations, clock.instant()),
-                        () -> OwnerHealthCollector.of(log.state(), clock.instant()),
-                        () -> AddressChainCheck.facts(log.state()),
-                        sync::facts,
-                        agents::facts,
-                        jobs.roaming::facts,
-                        jobs.wal::facts,
-                        () -> PendingDomainMoves.facts(log.state()),
-                        console::facts,
-                        () -> MethodHealthChecks.facts(jobs.methods.failures()),
-                        storage::facts);
-        collector =
+                        () ->
+                                ApprovalGate.healthFacts(
+                                        stateStore.state(), core.revocations, clock.instant()),
+                        () -> OwnerHealthCollector.of(stateStore.state(), clock.instant()),
+                        () -> AddressChainCheck.healthFacts(stateStore.state()),
+                        auditSync::healthFacts,
+                        agentMonitor::healthFacts,
+                        jobs.dialInListener::healthFacts,
+                        jobs.wal::healthFacts,
+                        () -> PendingDomainMoves.healthFacts(stateStore.state()),
+                        console::healthFacts,
+                        () -> MethodHealthChecks.facts(jobs.methodPush.failures()),
+                        storage::healthFacts);
+        healthCollector =
                 new HealthCollector(
                         config.node(),
                         core.site,
-                        log,
-                        core.watch,
+                        stateStore,
+                        core.peerMonitor,
                         storage.shipping,
-                        acks,
+                        ackWaiter,
                         core.mbrFile::current,
                         controller,
-                        selfReport::machine,
+                        selfReport::hostHealth,
                         health,
                         core.alarms,
                         clock);
@@ -131,40 +149,42 @@ final class ServiceWiring {
                 new NodeMetrics(
                         config.node(),
                         core.site,
-                        log,
+                        stateStore,
                         controller,
-                        acks,
+                        ackWaiter,
                         storage.shipping,
-                        storage.folder,
-                        jobs.marker::isShown,
-                        collector,
+                        storage.folderStore,
+                        jobs.protectionRecorder::isShownProtected,
+                        healthCollector,
                         core.alarms,
                         clock,
-                        certificates::known,
+                        certificates::knownCertificates,
                         storage.budgets);
         status =
                 new StatusService(
                         config.node(),
                         core.site,
-                        log,
-                        core.watch,
-                        core.peers,
-                        jobs.marker,
+                        stateStore,
+                        core.peerMonitor,
+                        core.rpcClients,
+                        jobs.protectionRecorder,
                         storage.shipping,
-                        acks,
+                        ackWaiter,
                         core.mbrFile::current,
-                        collector,
+                        healthCollector,
                         clock,
                         controller,
-                        storage.keyring::onDisk,
-                        () -> Stream.concat(jobs.scheduler.waits(), jobs.runner.waits()));
+                        storage.keyring::fingerprintOnDisk,
+                        () ->
+                                Stream.concat(
+                                        jobs.scheduler.waitReasons(), jobs.runner.waitReasons()));
         parts.own(status::close);
         rehearsals =
                 new RehearsalRunner(
                         config,
                         core.raft,
-                        core.files.settings(),
-                        log,
+                        core.files.raftSettings(),
+                        stateStore,
                         core.guard,
                         controller,
                         core.files.machineConfig(core.mbrFile.current()),
@@ -172,57 +192,74 @@ final class ServiceWiring {
                         storage.catalog,
                         clock,
                         new SecureRandom(),
-                        jobs.roaming);
+                        jobs.dialInListener);
         parts.own(certificates);
-        survivors = parts.own(new SurvivorMonitor(core.site, log, core.peers, controller::serves));
+        survivors =
+                parts.own(
+                        new SurvivorMonitor(
+                                core.site, stateStore, core.rpcClients, controller::isServing));
         api =
                 new NodeApiService(
                         config.node(),
-                        log,
+                        stateStore,
                         controller,
                         survivors,
                         jobs.runner,
-                        jobs.journal,
-                        jobs.marker,
-                        core.peers,
+                        jobs.progressTracker,
+                        jobs.protectionRecorder,
+                        core.rpcClients,
                         status,
-                        acks,
+                        ackWaiter,
                         metrics,
                         rehearsals,
                         site.gc,
-                        site.roster,
+                        site.topology,
                         alerts,
                         certificates,
-                        core.nodes,
+                        core.restClients,
                         clock,
                         new SecureRandom(),
-                        client -> jobs.wal.described(jobs.roaming.described(client)));
-        finder = new FileSearchService(api.serving(), log, core.peers);
+                        client ->
+                                jobs.wal.withWalStatus(
+                                        jobs.dialInListener.withConnectionStatus(client)));
+        fileSearch = new FileSearchService(api.router(), stateStore, core.rpcClients);
 
-        StoreGcClients stores = new StoreGcClients(config.node(), log, core.peers, clock);
+        StoreGcClients stores =
+                new StoreGcClients(config.node(), stateStore, core.rpcClients, clock);
         Supplier<Runnable> pools =
                 () ->
-                        PoolReconciler.byGrid(
-                                        log,
-                                        core.peers,
+                        PoolReconciler.usingGrid(
+                                        stateStore,
+                                        core.rpcClients,
                                         new AbsentMemberMonitor(
-                                                core.watch, core.peers, stores, clock))
-                                ::round;
+                                                core.peerMonitor, core.rpcClients, stores, clock))
+                                ::runOnce;
         Supplier<Runnable> groups =
-                GroupRestorer.of(
-                        log, core.peers, controller::mayCommand, core.alarms, audit, clock);
+                GroupRestorer.factory(
+                        stateStore,
+                        core.rpcClients,
+                        controller::mayCommand,
+                        core.alarms,
+                        audit,
+                        clock);
         Supplier<Runnable> walRounds =
-                () -> jobs.wal.rounds(core.backoff::stir, api::startScheduled);
+                () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, api::startScheduled);
         Supplier<Runnable> history =
                 () ->
-                        new HistoryWriter(log::state, core.peers::catalog, status::stores, clock)
-                                ::round;
-        Runnable indexing = new SearchIndexScheduler(log::state, finder::index, clock);
-        BackupResumer resumer = new BackupResumer(log, jobs.runner, api::requireGreenIsPossible);
+                        new HistoryWriter(
+                                        stateStore::state,
+                                        core.rpcClients::catalog,
+                                        status::stores,
+                                        clock)
+                                ::runRound;
+        Runnable indexing =
+                new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
+        BackupResumer resumer =
+                new BackupResumer(stateStore, jobs.runner, api::requireProtectionPossible);
         Runnable successors =
                 () -> {
-                    if (site.leader.isReady()) { // only then are the epoch's suspensions known
-                        resumer.round();
+                    if (site.leaderTasks.isReady()) { // only then are the epoch's suspensions known
+                        resumer.runOnce();
                     }
                 };
         leaderTasks =
@@ -231,17 +268,19 @@ final class ServiceWiring {
                                 "scheduler",
                                 ofSeconds(1),
                                 ofSeconds(5),
-                                () -> jobs.scheduler::round),
-                        LeaderTask.of("indexing", LeaderTask.IDLE, indexing),
+                                () -> jobs.scheduler::runOnce),
+                        LeaderTask.of("indexing", LeaderTask.DEFAULT_IDLE_PERIOD, indexing),
                         LeaderTask.of(
                                 "domain-moves",
                                 ofSeconds(1),
-                                () -> PendingDomainMoves.release(log)),
-                        LeaderTask.of("garbage", ofSeconds(1), site.gc::round),
+                                () -> PendingDomainMoves.release(stateStore)),
+                        LeaderTask.of("garbage", ofSeconds(1), site.gc::runOnce),
                         new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
                         LeaderTask.of("successors", ofMillis(500), successors),
                         new LeaderTask("group-restores", ofMillis(500), ofSeconds(5), groups),
-                        new LeaderTask("wal", ofMillis(500), LeaderTask.IDLE, walRounds),
-                        new LeaderTask("history", ofSeconds(2), LeaderTask.IDLE, history));
+                        new LeaderTask(
+                                "wal", ofMillis(500), LeaderTask.DEFAULT_IDLE_PERIOD, walRounds),
+                        new LeaderTask(
+                                "history", ofSeconds(2), LeaderTask.DEFAULT_IDLE_PERIOD, history));
     }
 }

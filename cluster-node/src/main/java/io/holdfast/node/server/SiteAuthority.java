@@ -11,7 +11,7 @@ record SiteAuthority(NodeParts.Late<SiteStateMachineDriver> driver) {
     }
 
     boolean serves() {
-        return driver.ifBound().filter(SiteStateMachineDriver::serves).isPresent();
+        return driver.ifBound().filter(SiteStateMachineDriver::isServing).isPresent();
     }
 
     SiteRole role() {
@@ -19,6 +19,6 @@ record SiteAuthority(NodeParts.Late<SiteStateMachineDriver> driver) {
     }
 
     void higherEpochSeen(Epoch seen) {
-        driver.ifBound().ifPresent(bound -> bound.higherEpochSeen(seen));
+        driver.ifBound().ifPresent(bound -> bound.onHigherEpoch(seen));
     }
 }

@@ -27,53 +27,56 @@ import java.util.function.Supplier;
 /** Wires the site state machine, the leader's work that it allows, and the RPCs between nodes. */
 final class SiteWiring {
     private final NodeSiteRpcHandler handler;
-    final TopologyManager roster;
-    final LeaderBackgroundTasks leader;
+    final TopologyManager topology;
+    final LeaderBackgroundTasks leaderTasks;
     final GcCoordinator gc;
     final SiteStateMachineDriver controller;
 
     SiteWiring(NodeParts parts, CoreWiring core, JobWiring jobs, Supplier<ServiceWiring> services)
             throws IOException {
         NodeConfig config = core.config;
-        RaftClusterStateStore log = core.log;
+        RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         handler =
                 new NodeSiteRpcHandler(
                         core.raft,
                         core.guard,
-                        core.sender,
+                        core.ackSender,
                         () -> services.get().selfReport.status(),
-                        core.actions,
-                        log,
-                        core.peers,
+                        core.switchSteps,
+                        stateStore,
+                        core.rpcClients,
                         core.authority.driver(),
                         new ReturnMerger(
-                                log::state,
-                                log::submit,
-                                ReturnMerger.through(core.watch, core.mbrFile::current),
+                                stateStore::state,
+                                stateStore::submit,
+                                ReturnMerger.remoteStates(core.peerMonitor, core.mbrFile::current),
                                 key ->
                                         KeyringSlots.isSigned(
                                                 key, core.tls.root(), core.revocations)));
-        roster =
+        topology =
                 new TopologyManager(
-                        core.raft, log, core.watch, () -> core.authority.driver().get().state());
-        leader =
+                        core.raft,
+                        stateStore,
+                        core.peerMonitor,
+                        () -> core.authority.driver().get().state());
+        leaderTasks =
                 parts.own(
                         new LeaderBackgroundTasks(
                                 core,
                                 jobs,
                                 handler,
-                                roster,
-                                limit -> services.get().acks.isOverdue(limit),
+                                topology,
+                                limit -> services.get().ackWaiter.hasOverdueWrite(limit),
                                 () -> services.get().leaderTasks));
         gc =
                 new GcCoordinator(
                         config.node(),
                         core.site,
-                        log,
-                        core.watch,
-                        core.peers,
-                        jobs.marker::isShown,
+                        stateStore,
+                        core.peerMonitor,
+                        core.rpcClients,
+                        jobs.protectionRecorder::isShownProtected,
                         config.collection().every(),
                         config.collection().undelete(),
                         config.collection().grace(),
@@ -84,10 +87,10 @@ final class SiteWiring {
                         config.node(),
                         config.listen().host(),
                         core.site,
-                        log,
-                        core.watch,
-                        core.actions,
-                        leader,
+                        stateStore,
+                        core.peerMonitor,
+                        core.switchSteps,
+                        leaderTasks,
                         core.mbrFile::current,
                         core.authority.driver());
         controller =
@@ -97,11 +100,11 @@ final class SiteWiring {
                                 core.cluster,
                                 config.roleFile(),
                                 core.guard,
-                                core.sender,
-                                log,
-                                core.watch,
-                                core.actions,
-                                leader,
+                                core.ackSender,
+                                stateStore,
+                                core.peerMonitor,
+                                core.switchSteps,
+                                leaderTasks,
                                 operations,
                                 core.backoff));
         core.authority.driver().bind(controller);
@@ -114,20 +117,21 @@ final class SiteWiring {
                 next ->
                         next.node(config.node())
                                 .ifPresent(_ -> core.mbrFile.update(next, core.guard.max()));
-        core.events.to(new AppliedStateListener(core.log::lineage, controller::post, ifListed));
-        core.events.to(core.backoff);
-        core.events.to(leader);
+        core.events.addListener(
+                new AppliedStateListener(core.stateStore::lineage, controller::post, ifListed));
+        core.events.addListener(core.backoff);
+        core.events.addListener(leaderTasks);
         RaftGroupMonitor group =
                 parts.own(
                         new RaftGroupMonitor(
                                 core.raft,
-                                core.log,
+                                core.stateStore,
                                 core.mbrFile::current,
                                 config.node(),
                                 controller::state,
                                 controller::post,
-                                controller::majorityAt));
-        core.events.to(group);
+                                controller::renewLease));
+        core.events.addListener(group);
         parts.own(
                 GrpcServerHost.builder(core.tls)
                         .alarms(core.alarms)
@@ -137,8 +141,8 @@ final class SiteWiring {
                                 Set.of(PeerIdentity.NODE))
                         .start());
         controller.start(core.role);
-        parts.own(PostRecoveryFailover.begin(config.data(), controller, core.watch));
-        core.mbrFile.whenWritten(next ->
+        parts.own(PostRecoveryFailover.start(config.data(), controller, core.peerMonitor));
+        core.mbrFile.setWriteListener(next ->
                 controller.post(new SiteEvent.SitesChanged(core.files.machineConfig(next))));
         group.start(core.backoff);
     }

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /** Wires and serves a node's chunk store and its catalog, as far as it has them. */
 final class StorageWiring {
     final NodeKeyringFiles keyring;
-    final Optional<FolderChunkStore> folder;
+    final Optional<FolderChunkStore> folderStore;
     final Optional<ChunkStore> store;
 
     /** The node's TLS identity for the storage role. */
@@ -44,25 +44,25 @@ final class StorageWiring {
     final Optional<ClientBudgets> budgets;
     final Optional<CatalogDatabase> catalog;
     private final NodeConfig config;
-    private final Supplier<List<Fact>> copying;
-    private final Optional<PoolMemberRunner> member;
+    private final Supplier<List<Fact>> stateBackupFacts;
+    private final Optional<PoolMemberRunner> poolMember;
     private final Optional<StoreRepairService> repair;
 
     StorageWiring(
-            NodeParts parts, CoreWiring core, BooleanSupplier rehearsing, Consumer<String> fatal)
+            NodeParts parts, CoreWiring core, BooleanSupplier rehearsing, Consumer<String> onFatal)
             throws IOException, ConfigException {
         config = core.config;
-        RaftClusterStateStore log = core.log;
+        RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         ChunkStoreServer data = new ChunkStoreServer(parts, core);
-        keyring = new NodeKeyringFiles(config, core.mbrFile, log::lineage);
-        folder = data.openStore(core.ownStore);
-        store = folder.map(opened -> opened);
-        core.events.to(keyring); // before the store's listener, which copies the MBR file
-        keyring.follow(log.state());
-        copying = data.copyRecord(core.raft, log, core.guard, core.events);
+        keyring = new NodeKeyringFiles(config, core.mbrFile, stateStore::lineage);
+        folderStore = data.openStore(core.storeBinding);
+        store = folderStore.map(opened -> opened);
+        core.events.addListener(keyring); // before the store's listener, which copies the MBR file
+        keyring.synchronize(stateStore.state());
+        stateBackupFacts = data.startStateBackup(core.raft, stateStore, core.guard, core.events);
         tls =
-                folder.isEmpty()
+                folderStore.isEmpty()
                         ? Optional.empty()
                         : Optional.of(
                                 TlsMaterial.load(config.storageIdentity().orElseThrow(), clock));
@@ -72,8 +72,8 @@ final class StorageWiring {
                         new StoreReplicationService(
                                 config.site(),
                                 store,
-                                folder.map(_ -> served()),
-                                log,
+                                folderStore.map(_ -> storageEndpoint()),
+                                stateStore,
                                 core.guard::max,
                                 core.cluster,
                                 tls.orElse(null),
@@ -82,9 +82,9 @@ final class StorageWiring {
                                 config.data().resolve("ship"),
                                 config.collection().grace(),
                                 clock,
-                                this::damage));
-        if (folder.isEmpty()) {
-            member = Optional.empty();
+                                this::damageReport));
+        if (folderStore.isEmpty()) {
+            poolMember = Optional.empty();
             repair = Optional.empty();
             budgets = Optional.empty();
         } else {
@@ -92,17 +92,17 @@ final class StorageWiring {
             PoolMemberRunner pooled =
                     parts.own(
                             new PoolMemberRunner(
-                                    folder.get(),
-                                    served(),
+                                    folderStore.get(),
+                                    storageEndpoint(),
                                     config.site(),
-                                    log::state,
+                                    stateStore::state,
                                     identity,
                                     core.guard::max,
-                                    shipping.other(),
+                                    shipping.otherSiteStore(),
                                     piece ->
                                             CatalogResponses.piece(
-                                                    core.peers,
-                                                    StateQueries.in(log.state()),
+                                                    core.rpcClients,
+                                                    StateQueries.of(stateStore.state()),
                                                     piece),
                                     () -> core.authority.role() == SiteRole.BOOT,
                                     config.data().resolve("grid"),
@@ -111,41 +111,45 @@ final class StorageWiring {
             StoreRepairService repairs =
                     parts.own(
                             new StoreRepairService(
-                                    folder.get(),
-                                    served(),
+                                    folderStore.get(),
+                                    storageEndpoint(),
                                     config.site(),
-                                    log,
+                                    stateStore,
                                     pooled,
                                     config.data().resolve("ship"),
                                     clock));
-            member = Optional.of(pooled);
+            poolMember = Optional.of(pooled);
             repair = Optional.of(repairs);
             budgets =
                     Optional.of(
                             data.serveStorage(
-                                    folder.get(),
+                                    folderStore.get(),
                                     repairs.verifier(),
                                     pooled,
                                     identity,
                                     rehearsing));
         }
         PiecePresenceCheck gate =
-                ChunkStoreServer.gate(store, core.peers, log, core.site, core.authority);
+                ChunkStoreServer.presenceCheck(
+                        store, core.rpcClients, stateStore, core.site, core.authority);
         catalog =
-                parts.own(new CatalogServer(config, core.tls, core.guard, gate, core.alarms, fatal))
-                        .start(log::state);
+                parts.own(
+                                new CatalogServer(
+                                        config, core.tls, core.guard, gate, core.alarms, onFatal))
+                        .start(stateStore::state);
     }
 
     void startShipping(SiteStateMachineDriver controller) {
-        member.ifPresent(
-                pooled -> shipping.start(controller, () -> pooled.follow(controller.tempo())));
+        poolMember.ifPresent(pooled ->
+                shipping.start(
+                        controller, () -> pooled.updateGridMembership(controller.idleBackoff())));
     }
 
     void startScrubbing() {
         repair.ifPresent(StoreRepairService::start);
     }
 
-    private ShipReport damage() {
+    private ShipReport damageReport() {
         return repair.map(StoreRepairService::report).orElse(ShipReport.NONE);
     }
 
@@ -160,13 +164,13 @@ final class StorageWiring {
                                         clients.most())));
     }
 
-    Stream<Fact> facts() {
+    Stream<Fact> healthFacts() {
         return Stream.concat(
-                copying.get().stream(),
-                folder.stream().map(store -> ChunkStoreServer.index(config, store)));
+                stateBackupFacts.get().stream(),
+                folderStore.stream().map(store -> ChunkStoreServer.indexFact(config, store)));
     }
 
-    private Endpoint served() {
+    private Endpoint storageEndpoint() {
         return config.listen().at(config.listen().storage().orElseThrow());
     }
 }

@@ -30,11 +30,11 @@ import org.slf4j.LoggerFactory;
 final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WebConsoleLauncher.class);
 
-    private final PageReloadNotifier changes = new PageReloadNotifier();
+    private final PageReloadNotifier reloadNotifier = new PageReloadNotifier();
     private final NodeConfig config;
     private CompletableFuture<Optional<PageServer>> server =
             CompletableFuture.completedFuture(Optional.empty());
-    private volatile Optional<Fact> trouble = Optional.empty();
+    private volatile Optional<Fact> startupProblem = Optional.empty();
 
     WebConsoleLauncher(NodeConfig config) {
         this.config = config;
@@ -49,45 +49,48 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
     }
 
     /** Returns a health fact if the console had a problem at startup. */
-    Stream<Fact> facts() {
-        return trouble.stream();
+    Stream<Fact> healthFacts() {
+        return startupProblem.stream();
     }
 
-    private void withoutCertificate(String why) {
+    private void reportCertificateProblem(String why) {
         LOG.error("{}", why);
-        trouble = Optional.of(new Fact.Console(config.node(), true, why));
+        startupProblem = Optional.of(new Fact.Console(config.node(), true, why));
     }
 
     /** Returns the address at which a node reaches its own REST API. */
-    static Endpoint ownRest(NodeConfig config) throws IOException {
+    static Endpoint localRestEndpoint(NodeConfig config) throws IOException {
         String host = BindAddressChooser.host(config.listen().host());
         return Endpoint.of(
                 InetAddress.getByName(host).isAnyLocalAddress() ? "127.0.0.1" : host,
                 config.listen().rest());
     }
 
-    private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... more) {
+    private Optional<PageServer> open(String cluster, TlsMaterial tls, Object... extraBeans) {
         Endpoint rest = config.listen().at(config.listen().rest());
         try {
             Endpoint bound = Endpoint.of(BindAddressChooser.host(rest.host()), rest.requirePort());
 
-            List<Object> beans = new ArrayList<>(List.of(more));
-            beans.add(changes);
+            List<Object> beans = new ArrayList<>(List.of(extraBeans));
+            beans.add(reloadNotifier);
             beans.add(
                     new ConsoleNodeInfo(
-                            cluster, config.node(), config.site().word(), ownRest(config)));
+                            cluster,
+                            config.node(),
+                            config.site().word(),
+                            localRestEndpoint(config)));
             beans.add(
                     HttpsCertificate.of(
                             config.file().resolveSibling("console"),
                             tls,
-                            this::withoutCertificate));
+                            this::reportCertificateProblem));
             PageServer started =
                     ConsoleApp.start(SiteStatusSummary.console(bound), beans.toArray());
             LOG.info("The console is at https://{}", SiteStatusSummary.console(rest));
             return Optional.of(started);
         } catch (IOException | RuntimeException e) {
             LOG.error("This node continues without a console", e);
-            trouble =
+            startupProblem =
                     Optional.of(
                             new Fact.Console(
                                     config.node(),
@@ -102,12 +105,12 @@ final class WebConsoleLauncher implements RaftHostEventListener, AutoCloseable {
     @Override
     public void changed(
             UUID lineage, ClusterState state, long timeMicros, List<StateChangeEvent> events) {
-        changes.tell();
+        reloadNotifier.tell();
     }
 
     @Override
     public void leaderChanged(UUID lineage, Optional<String> nodeId, long term) {
-        changes.tell();
+        reloadNotifier.tell();
     }
 
     @Override

@@ -41,41 +41,43 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AccountService implements PeopleApi, AccountStore {
     /** Each account takes about 3 kB of memory on every node. */
-    private static final int MOST_ACCOUNTS = 12_000;
+    private static final int MAX_ACCOUNTS = 12_000;
 
-    private static final Set<String> OWN_FIELDS =
+    private static final Set<String> SELF_EDITABLE_FIELDS =
             Set.of(UserAccount.WAY, UserAccount.DETAIL, UserAccount.LOCK, UserAccount.WALLET);
 
     private final LeaderRouter router;
-    private final ClusterStateStore log;
+    private final ClusterStateStore stateStore;
     private final TlsMaterial tls;
-    private final String nodesKey;
+    private final String clusterPublicKey;
     private final InstantSource clock;
 
     public AccountService(
             LeaderRouter router,
-            ClusterStateStore log,
+            ClusterStateStore stateStore,
             TlsMaterial tls,
-            Path identity,
+            Path identityFolder,
             InstantSource clock)
             throws IOException {
         this.router = router;
-        this.log = log;
+        this.stateStore = stateStore;
         this.tls = tls;
-        this.nodesKey =
+        this.clusterPublicKey =
                 EcKeys.print(
-                        ClusterFolderLayout.readPublicKey(identity.resolve("cluster-pub.pem")));
+                        ClusterFolderLayout.readPublicKey(
+                                identityFolder.resolve("cluster-pub.pem")));
         this.clock = clock;
     }
 
     @Override
     public Optional<Mbr> mbr() {
-        return log.state().mbr();
+        return stateStore.state().mbr();
     }
 
     @Override
     public Optional<UserAccount> account(UUID id) {
-        return log.state()
+        return stateStore
+                .state()
                 .resource(id)
                 .map(VersionedResource::resource)
                 .filter(r -> r.type() == Resource.Type.ACCOUNT)
@@ -84,21 +86,22 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Optional<UserAccount> account(String name) {
-        return log.state()
+        return stateStore
+                .state()
                 .resource(Resource.Type.ACCOUNT, name)
                 .map(r -> UserAccount.of(r.resource()));
     }
 
     @Override
     public List<UserAccount> everybody() {
-        return log.state().resources(Resource.Type.ACCOUNT).stream()
+        return stateStore.state().resources(Resource.Type.ACCOUNT).stream()
                 .map(r -> UserAccount.of(r.resource()))
                 .toList();
     }
 
     @Override
     public Dates dates(String name) {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         return state.resource(Resource.Type.ACCOUNT, name)
                 .map(account ->
                         OwnerPortalData.settings(state, account.resource()).settings().dates())
@@ -107,7 +110,8 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Optional<SsoConfig> signOn(boolean atPortal) {
-        return log.state()
+        return stateStore
+                .state()
                 .resource(Resource.Type.SIGN_ON, SsoConfig.name(atPortal))
                 .map(r -> SsoConfig.of(r.resource().info()));
     }
@@ -126,33 +130,33 @@ public final class AccountService implements PeopleApi, AccountStore {
                                 (name == null ? everybody().stream() : account(name).stream())
                                         .map(this::view)
                                         .toList(),
-                                nodesKey));
+                                clusterPublicKey));
     }
 
     @Override
     public Saved<AccountView> putAccount(AccountChange change) {
-        return router.saveAnyway(leader -> leader.putAccount(change), () -> put(change));
+        return router.saveBypassingPolicy(leader -> leader.putAccount(change), () -> put(change));
     }
 
     private synchronized AccountView put(AccountChange change) {
         Optional<UserAccount> before = account(change.id());
         if (before.isEmpty()) {
-            requireRoom(change);
+            requireCanCreate(change);
         }
         UserAccount old = before.orElse(new UserAccount(change.id(), change.name(), Map.of()));
-        UserAccount next = changed(old, UserAccount.CHAIN, change);
+        UserAccount next = applyChange(old, UserAccount.CHAIN, change);
         try {
             if (!tls.signer(next.chain(), PeerIdentity.OPERATOR).id().equals(next.name())) {
                 throw new CertificateException("its certificate is somebody else's");
             }
         } catch (CertificateException | FormatException e) {
-            throw unfit(change.name(), e);
+            throw invalid(change.name(), e);
         }
         return view(write(next));
     }
 
-    private void requireRoom(AccountChange change) {
-        ClusterState state = log.state();
+    private void requireCanCreate(AccountChange change) {
+        ClusterState state = stateStore.state();
         if (state.resource(change.id()).isPresent()
                 || account(change.name()).isPresent()
                 || state.resource(Resource.Type.OPERATOR, change.name()).isPresent()) {
@@ -161,19 +165,20 @@ public final class AccountService implements PeopleApi, AccountStore {
                     "an operator, a user or a token has that name already",
                     "Choose another name");
         }
-        if (state.resources(Resource.Type.ACCOUNT).size() >= MOST_ACCOUNTS) {
+        if (state.resources(Resource.Type.ACCOUNT).size() >= MAX_ACCOUNTS) {
             throw refused(
                     change.name(),
-                    "there are " + MOST_ACCOUNTS + " users and tokens",
+                    "there are " + MAX_ACCOUNTS + " users and tokens",
                     "Remove some; see: holdfast token list");
         }
     }
 
-    private static UserAccount changed(UserAccount old, String from, AccountChange change) {
+    private static UserAccount applyChange(
+            UserAccount old, String guardField, AccountChange change) {
         UserAccount next = old.with(change.fields());
         if (!old.name().equals(change.name())
                 || !(next.equals(old)
-                        || JoinToken.digest(old.field(from)).equals(change.replaces()))) {
+                        || JoinToken.digest(old.field(guardField)).equals(change.replaces()))) {
             throw refused(change.name(), "it was changed meanwhile", "Look at it, and try again");
         }
         return next;
@@ -181,14 +186,14 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Saved<AccountView> changeOwnAccount(AccountChange change) {
-        return router.saveAnyway(
+        return router.saveBypassingPolicy(
                 leader -> leader.changeOwnAccount(change), () -> changeOwn(change));
     }
 
     private synchronized AccountView changeOwn(AccountChange change) {
-        UserAccount old = existing(change.id());
+        UserAccount old = requireAccount(change.id());
         if (Caller.current().filter(c -> !c.isNode() && c.id().equals(old.name())).isEmpty()
-                || !change.fields().keySet().equals(OWN_FIELDS)
+                || !change.fields().keySet().equals(SELF_EDITABLE_FIELDS)
                 || !(old.way().hasPassword() || old.way() == AccountView.Way.LINK)
                 || Stream.of(AccountView.Way.values())
                         .noneMatch(w ->
@@ -199,27 +204,27 @@ public final class AccountService implements PeopleApi, AccountStore {
                     "users can change only their own password and second factor",
                     "Ask an administrator: holdfast user set NAME --reset");
         }
-        return view(write(changed(old, UserAccount.WALLET, change)));
+        return view(write(applyChange(old, UserAccount.WALLET, change)));
     }
 
     @Override
     public Saved<AccountView> deleteAccount(UUID id) {
-        return router.saveAnyway(leader -> leader.deleteAccount(id), () -> delete(id));
+        return router.saveBypassingPolicy(leader -> leader.deleteAccount(id), () -> delete(id));
     }
 
     private synchronized AccountView delete(UUID id) {
-        AccountView gone = view(existing(id));
-        log.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+        AccountView gone = view(requireAccount(id));
+        stateStore.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
         return gone;
     }
 
     @Override
     public Saved<UUID> useUp(UsedUp used) {
-        return router.saveAnyway(leader -> leader.useUp(used), () -> mark(used));
+        return router.saveBypassingPolicy(leader -> leader.useUp(used), () -> markUsed(used));
     }
 
-    private synchronized UUID mark(UsedUp used) {
-        UserAccount account = existing(used.account());
+    private synchronized UUID markUsed(UsedUp used) {
+        UserAccount account = requireAccount(used.account());
         UsedTokenMarks known =
                 UsedTokenMarks.parse(account.field(UserAccount.SPENT)).at(clock.instant());
         UsedTokenMarks all = known.and(UsedTokenMarks.parse(used.marks()).at(clock.instant()));
@@ -237,15 +242,15 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     private UserAccount write(UserAccount account) {
         try {
-            log.submit(
+            stateStore.submit(
                     new StateCommand.PutResource(account.toResource(), StateCommand.ANY_VERSION));
             return account;
         } catch (FormatException e) {
-            throw unfit(account.name(), e);
+            throw invalid(account.name(), e);
         }
     }
 
-    private UserAccount existing(UUID id) {
+    private UserAccount requireAccount(UUID id) {
         return account(id)
                 .orElseThrow(() ->
                         new ApiException(
@@ -258,12 +263,12 @@ public final class AccountService implements PeopleApi, AccountStore {
         return account.view(tls.revocations(), clock.instant());
     }
 
-    private static ApiException refused(String name, String why, String next) {
+    private static ApiException refused(String name, String why, String hint) {
         return new ApiException(
-                ApiException.Kind.REFUSED, "Refused account " + name + ": " + why, next);
+                ApiException.Kind.REFUSED, "Refused account " + name + ": " + why, hint);
     }
 
-    private static ApiException unfit(String name, Exception why) {
+    private static ApiException invalid(String name, Exception why) {
         return new ApiException(
                 ApiException.Kind.USAGE,
                 "Refused account " + name + ": " + why.getMessage(),

@@ -18,14 +18,14 @@ import java.util.stream.Stream;
 
 /** Keeps chains and cycles out of the address map for DR. The state machine cannot refuse them, because older nodes accept them. Pure. */
 public final class AddressChainCheck {
-    private static final String LIST = "holdfast replication list";
+    private static final String LIST_COMMAND = "holdfast replication list";
 
     private AddressChainCheck() {}
 
     /** Refuses a change that creates a new chain. An existing chain does not block other writes. */
     static Optional<ForecastView.Refusal> refusal(ClusterState before, ClusterState after) {
-        List<Endpoint> existing = chained(before);
-        return chained(after).stream()
+        List<Endpoint> existing = chainedAddresses(before);
+        return chainedAddresses(after).stream()
                 .filter(address -> !existing.contains(address))
                 .findFirst()
                 .map(address ->
@@ -34,7 +34,7 @@ public final class AddressChainCheck {
                                 "Address "
                                         + address
                                         + " would be a DR address, and be mapped to another one",
-                                "Use each address either at local or at DR; see: " + LIST));
+                                "Use each address either at local or at DR; see: " + LIST_COMMAND));
     }
 
     /**
@@ -42,13 +42,13 @@ public final class AddressChainCheck {
      *
      * @throws ApiException REFUSED if it does
      */
-    static void require(ClusterState state, Resource resource) {
+    static void check(ClusterState state, Resource resource) {
         if (resource.type() != Resource.Type.REPLICATION
                 && !resource.info().containsKey("drAddress")) {
             return;
         }
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(state, Instant.EPOCH);
-        trial.take(
+        trial.apply(
                 resource.name(),
                 new StateCommand.PutResource(resource, StateCommand.ANY_VERSION),
                 new ArrayList<>());
@@ -62,8 +62,8 @@ public final class AddressChainCheck {
     }
 
     /** Returns a health fact for each existing chain. */
-    public static Stream<HealthChecks.Fact> facts(ClusterState state) {
-        return chained(state).stream()
+    public static Stream<HealthChecks.Fact> healthFacts(ClusterState state) {
+        return chainedAddresses(state).stream()
                 .map(address ->
                         new HealthChecks.Fact.Stated(
                                 new StatusView.Need(
@@ -72,10 +72,10 @@ public final class AddressChainCheck {
                                         "Address "
                                                 + address
                                                 + " is a DR address, and is mapped to another one: after a failover, jobs may dial the wrong machine. Remove one of the two mappings",
-                                        LIST)));
+                                        LIST_COMMAND)));
     }
 
-    private static List<Endpoint> chained(ClusterState state) {
+    private static List<Endpoint> chainedAddresses(ClusterState state) {
         AddressMap all = state.addresses();
         if (all.chained().isEmpty()) {
             return List.of();

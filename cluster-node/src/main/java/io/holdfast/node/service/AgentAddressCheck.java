@@ -15,30 +15,32 @@ import java.util.stream.Stream;
 
 /** Checks that no two clients' agents listen at the same address. A retired client's address may be reused. */
 final class AgentAddressCheck {
-    static final String NEXT =
+    static final String CONFLICT_HINT =
             "Give each agent an address of its own, or retire the other client; see: holdfast"
                     + " client list";
 
-    private final Map<String, List<Resource>> holders = new HashMap<>();
+    private final Map<String, List<Resource>> clientsByAddress = new HashMap<>();
 
     /** Addresses that still name the storage or catalog of a node that has moved. */
-    private final Map<String, String> former = new HashMap<>();
+    private final Map<String, String> movedNodesByAddress = new HashMap<>();
 
     AgentAddressCheck(ClusterState state) {
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         Stream.concat(
-                        lookup.devices().stream().map(DeviceResource::storage),
-                        lookup.catalogAddresses().stream())
+                        queries.devices().stream().map(DeviceResource::storage),
+                        queries.catalogAddresses().stream())
                 .forEach(at ->
                         state.mbr()
                                 .flatMap(mbr -> mbr.nodeAt(at.host()))
                                 .filter(node -> !node.host().equals(at.host()))
-                                .ifPresent(node -> former.put(at.toString(), node.id())));
+                                .ifPresent(
+                                        node -> movedNodesByAddress.put(at.toString(), node.id())));
         state.resources(Resource.Type.CLIENT)
                 .forEach(r ->
-                        of(r.resource())
+                        addressesOf(r.resource())
                                 .forEach(a ->
-                                        holders.computeIfAbsent(a, _ -> new ArrayList<>())
+                                        clientsByAddress
+                                                .computeIfAbsent(a, _ -> new ArrayList<>())
                                                 .add(r.resource())));
     }
 
@@ -47,13 +49,13 @@ final class AgentAddressCheck {
      *
      * @param old the client's previous version, whose addresses it may keep
      */
-    Optional<String> taken(Optional<Resource> old, Resource client) {
-        Set<String> kept = old.map(AgentAddressCheck::of).orElse(Set.of());
-        return of(client).stream()
+    Optional<String> findConflict(Optional<Resource> old, Resource client) {
+        Set<String> kept = old.map(AgentAddressCheck::addressesOf).orElse(Set.of());
+        return addressesOf(client).stream()
                 .filter(a -> !kept.contains(a))
                 .sorted()
                 .flatMap(a ->
-                        holders.getOrDefault(a, List.of()).stream()
+                        clientsByAddress.getOrDefault(a, List.of()).stream()
                                 .filter(other -> !other.id().equals(client.id()))
                                 .map(other ->
                                         "address "
@@ -65,17 +67,17 @@ final class AgentAddressCheck {
                         Optional.ofNullable(client.info().get("address"))
                                 .filter(a ->
                                         !kept.contains(a)
-                                                && of(client).contains(a)
-                                                && former.containsKey(a))
+                                                && addressesOf(client).contains(a)
+                                                && movedNodesByAddress.containsKey(a))
                                 .map(a ->
                                         "address "
                                                 + a
                                                 + " still stands for node "
-                                                + former.get(a)
+                                                + movedNodesByAddress.get(a)
                                                 + ", which has moved; use another port"));
     }
 
-    private static Set<String> of(Resource client) {
+    private static Set<String> addressesOf(Resource client) {
         if (client.type() != Resource.Type.CLIENT
                 || client.info().getOrDefault("retired", "").equals("true")) {
             return Set.of();

@@ -11,44 +11,44 @@ import java.util.function.Predicate;
  * initial burst of {@value #MAX_BURST}. Thread-safe.
  */
 final class AgentCertPollThrottle {
-    static final int PER_SECOND = 10;
+    static final int POLLS_PER_SECOND = 10;
 
     /** Limits both the burst and the polls in progress, since an unresponsive machine occupies a poll for seconds. */
-    static final int AT_FIRST = 100;
+    static final int MAX_BURST = 100;
 
-    private static final long EACH_NANOS = TimeUnit.SECONDS.toNanos(1) / PER_SECOND;
+    private static final long NANOS_PER_POLL = TimeUnit.SECONDS.toNanos(1) / POLLS_PER_SECOND;
 
-    private long savedNanos = AT_FIRST * EACH_NANOS;
-    private boolean hasBegun;
+    private long creditNanos = MAX_BURST * NANOS_PER_POLL;
+    private boolean started;
     private long lastNanos;
-    private int underWay;
+    private int inFlight;
 
     /** The list index at which the next scan starts. */
-    private int place;
+    private int cursor;
 
     /** Returns the items to poll now. Call {@link #release} when each poll ends. */
-    synchronized <T> List<T> next(List<T> all, Predicate<T> isDue, long nowNanos) {
-        if (hasBegun) {
-            savedNanos = Math.min(AT_FIRST * EACH_NANOS, savedNanos + nowNanos - lastNanos);
+    synchronized <T> List<T> acquire(List<T> all, Predicate<T> isDue, long nowNanos) {
+        if (started) {
+            creditNanos = Math.min(MAX_BURST * NANOS_PER_POLL, creditNanos + nowNanos - lastNanos);
         }
-        hasBegun = true;
+        started = true;
         lastNanos = nowNanos;
-        List<T> begin = new ArrayList<>();
+        List<T> selected = new ArrayList<>();
         for (int left = all.size();
-                left > 0 && savedNanos >= EACH_NANOS && underWay < AT_FIRST;
+                left > 0 && creditNanos >= NANOS_PER_POLL && inFlight < MAX_BURST;
                 left--) {
-            place %= all.size();
-            T one = all.get(place++);
+            cursor %= all.size();
+            T one = all.get(cursor++);
             if (isDue.test(one)) {
-                begin.add(one);
-                savedNanos -= EACH_NANOS;
-                underWay++;
+                selected.add(one);
+                creditNanos -= NANOS_PER_POLL;
+                inFlight++;
             }
         }
-        return begin;
+        return selected;
     }
 
-    synchronized void ended() {
-        underWay--;
+    synchronized void release() {
+        inFlight--;
     }
 }

@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AgentCredentialUpdater {
     private static final Logger LOG = LoggerFactory.getLogger(AgentCredentialUpdater.class);
-    private static final Duration ANSWER = Duration.ofSeconds(10);
+    private static final Duration RPC_TIMEOUT = Duration.ofSeconds(10);
 
     private final Duration lifetime;
     private final TlsMaterial tls;
@@ -81,11 +81,11 @@ public final class AgentCredentialUpdater {
      * Renews the certificate of a job's agent if this node would refuse it, because the periodic renewal may be minutes away. A
      * failure is left to the job, which meets the same refusal.
      */
-    public void renewIfRefused(JobRecord job, NodeRpcClients peers) {
-        StateQueries lookup = StateQueries.in(state.get());
-        Optional<VersionedResource> client = lookup.state().resource(job.client());
-        Endpoint address = JobPlanner.agentOf(lookup, job);
-        if (issuer.isEmpty() || client.isEmpty() || !isRefused(peers, address, job.client())) {
+    public void renewIfRefused(JobRecord job, NodeRpcClients rpcClients) {
+        StateQueries queries = StateQueries.of(state.get());
+        Optional<VersionedResource> client = queries.state().resource(job.client());
+        Endpoint address = JobPlanner.agentOf(queries, job);
+        if (issuer.isEmpty() || client.isEmpty() || !isRefused(rpcClients, address, job.client())) {
             return;
         }
         Resource resource = client.get().resource();
@@ -96,23 +96,24 @@ public final class AgentCredentialUpdater {
         try {
             if (AgentPublicKey.unrevoked(resource, site, revocations).isPresent()
                     && update(resource, site, address).certificate().isPresent()) {
-                peers.forgetFailed(address);
+                rpcClients.dropFailedChannels(address);
             }
         } catch (StatusRuntimeException | CertificateException | FormatException e) {
             LOG.info(
                     "The certificate of client {} is not renewed: {}",
                     resource.name(),
-                    AgentReportTruncator.line(e.getMessage()));
+                    AgentReportTruncator.truncateLine(e.getMessage()));
         }
     }
 
-    private static boolean isRefused(NodeRpcClients peers, Endpoint address, UUID client) {
+    private static boolean isRefused(NodeRpcClients rpcClients, Endpoint address, UUID client) {
         try {
             var _ =
-                    peers.agent(address, client, ANSWER)
+                    rpcClients
+                            .agent(address, client, RPC_TIMEOUT)
                             .describe(
                                     DescribeRequest.newBuilder()
-                                            .setContext(peers.context())
+                                            .setContext(rpcClients.context())
                                             .build());
             return false;
         } catch (StatusRuntimeException e) {
@@ -133,9 +134,9 @@ public final class AgentCredentialUpdater {
             var agent =
                     CertificatesGrpc.newBlockingStub(channel)
                             .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
-                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
+                            .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             TellReply before = agent.tell(TellRequest.getDefaultInstance());
-            TellRequest lacking = lacking(client, site, before);
+            TellRequest lacking = missingUpdates(client, site, before);
             TellReply after =
                     lacking.equals(TellRequest.getDefaultInstance()) ? before : agent.tell(lacking);
             List<X509Certificate> shown = CertificateChainParser.read(after.getChainList());
@@ -146,7 +147,8 @@ public final class AgentCredentialUpdater {
             }
             Optional<ApiException> notMoved =
                     lacking.hasMove()
-                            ? DedupDomainMoveSender.failure(client, site, lacking.getMove(), after)
+                            ? DedupDomainMoveSender.failureOf(
+                                    client, site, lacking.getMove(), after)
                             : Optional.empty();
             return new Result(
                     Optional.of(shown.getFirst()),
@@ -156,18 +158,19 @@ public final class AgentCredentialUpdater {
         }
     }
 
-    private TellRequest lacking(Resource client, Site site, TellReply agent)
+    private TellRequest missingUpdates(Resource client, Site site, TellReply agent)
             throws CertificateException {
         TellRequest.Builder request = TellRequest.newBuilder();
         if (!agent.getRevocationsDigest().equals(revocations.digest())) {
             request.addAllRevocations(revocations.texts());
         }
-        if (isDue(client, CertificateChainParser.read(agent.getChainList()))) {
+        if (needsRenewal(client, CertificateChainParser.read(agent.getChainList()))) {
             for (X509Certificate issued : issuer.orElseThrow().issue(client, site, revocations)) {
                 request.addChain(ByteString.copyFrom(issued.getEncoded()));
             }
         }
-        DedupDomainMoveSender.of(StateQueries.in(state.get()), client).ifPresent(request::setMove);
+        DedupDomainMoveSender.deliverableMove(StateQueries.of(state.get()), client)
+                .ifPresent(request::setMove);
         return request.build();
     }
 
@@ -181,9 +184,9 @@ public final class AgentCredentialUpdater {
     }
 
     /** A roaming agent is renewed early, so that a long absence raises no warning about its certificate. */
-    private boolean isDue(Resource client, List<X509Certificate> chain) {
+    private boolean needsRenewal(Resource client, List<X509Certificate> chain) {
         return !isValidFor(client, chain)
-                || endsWithin(
+                || expiresWithin(
                         ClientResource.of(client).roaming() ? 8.0 / 9 : 1.0 / 3,
                         chain.getFirst().getNotAfter().toInstant());
     }
@@ -192,7 +195,7 @@ public final class AgentCredentialUpdater {
      * Whether less than this fraction of the configured lifetime is left. The certificate's start date is unusable here: it is
      * the key's.
      */
-    boolean endsWithin(double part, Instant expiry) {
-        return clock.instant().plusMillis((long) (lifetime.toMillis() * part)).isAfter(expiry);
+    boolean expiresWithin(double fraction, Instant expiry) {
+        return clock.instant().plusMillis((long) (lifetime.toMillis() * fraction)).isAfter(expiry);
     }
 }

@@ -38,62 +38,64 @@ import org.slf4j.LoggerFactory;
  * twice {@value #PROBE_BATCH_SIZE} probes. Thread-safe.
  */
 public final class AgentLivenessMonitor implements AutoCloseable {
-    static final int KNOCKS = 50;
+    static final int PROBE_BATCH_SIZE = 50;
 
     private static final Logger LOG = LoggerFactory.getLogger(AgentLivenessMonitor.class);
 
     /** New agents are probed more often, because the person installing them is watching the status. */
-    private static final Duration NEW_AGENTS = Duration.ofSeconds(3);
+    private static final Duration NEW_AGENT_INTERVAL = Duration.ofSeconds(3);
 
-    private static final Duration NEW_FOR = Duration.ofHours(1);
+    private static final Duration NEW_AGENT_MAX_AGE = Duration.ofHours(1);
 
     private record Silence(Endpoint address, long sinceMicros, long triedMicros) {}
 
     private final Site site;
-    private final Supplier<ClusterState> record;
-    private final Predicate<Endpoint> listens;
+    private final Supplier<ClusterState> clusterState;
+    private final Predicate<Endpoint> isListening;
     private final InstantSource clock;
-    private final Map<UUID, Silence> silent = new ConcurrentHashMap<>();
+    private final Map<UUID, Silence> silentClients = new ConcurrentHashMap<>();
 
     /** Clients without a backup whose agents have answered this node. */
-    private final Set<UUID> reached = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> reachedNewClients = ConcurrentHashMap.newKeySet();
 
     private final OwnedThreads thread = new OwnedThreads();
 
     /** Index of the next client to probe. */
-    private int next;
+    private int cursor;
 
     AgentLivenessMonitor(
             Site site,
-            Supplier<ClusterState> record,
-            Predicate<Endpoint> listens,
+            Supplier<ClusterState> clusterState,
+            Predicate<Endpoint> isListening,
             InstantSource clock) {
         this.site = site;
-        this.record = record;
-        this.listens = listens;
+        this.clusterState = clusterState;
+        this.isListening = isListening;
         this.clock = clock;
     }
 
     /** Creates and starts the monitor for a node of the given site. */
     public static AgentLivenessMonitor start(
-            Site site, Supplier<ClusterState> record, Timing timing) {
-        AgentLivenessMonitor watch =
-                new AgentLivenessMonitor(site, record, NodeRpcClients::listens, timing.clock());
-        watch.thread.start("agent-watch", () -> watch.run(timing.of(Timing.Wait.AGENT_PROBE)));
-        return watch;
+            Site site, Supplier<ClusterState> clusterState, Timing timing) {
+        AgentLivenessMonitor monitor =
+                new AgentLivenessMonitor(
+                        site, clusterState, NodeRpcClients::isListening, timing.clock());
+        monitor.thread.start(
+                "agent-watch", () -> monitor.run(timing.durationOf(Timing.Wait.AGENT_PROBE)));
+        return monitor;
     }
 
     private void run(Duration period) {
         try {
             long last = System.nanoTime();
             while (true) {
-                Thread.sleep(Collections.min(List.of(NEW_AGENTS, period)));
+                Thread.sleep(Collections.min(List.of(NEW_AGENT_INTERVAL, period)));
                 try {
                     if (System.nanoTime() - last < period.toNanos()) {
-                        tryNewAgents();
+                        probeNewAgents();
                     } else {
                         last = System.nanoTime();
-                        round();
+                        probeAgents();
                     }
                 } catch (RuntimeException e) {
                     LOG.warn("Cannot monitor agents: {}", e.toString());
@@ -105,67 +107,67 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     /** Probes the least recently probed agents, among the unreachable and among all. Not thread-safe. */
-    void round() {
-        ClusterState state = record.get();
+    void probeAgents() {
+        ClusterState state = clusterState.get();
         if (!state.isSeeded() || state.epoch().site() != site) {
-            silent.clear();
+            silentClients.clear();
             return;
         }
         Set<UUID> due = new HashSet<>();
-        silent.entrySet().stream()
+        silentClients.entrySet().stream()
                 .sorted(Comparator.comparingLong(one -> one.getValue().triedMicros()))
-                .limit(KNOCKS)
+                .limit(PROBE_BATCH_SIZE)
                 .forEach(one -> due.add(one.getKey()));
         List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
-        for (int n = Math.min(KNOCKS, clients.size()); n > 0; n--) {
-            next %= clients.size();
-            due.add(clients.get(next++).resource().id());
+        for (int n = Math.min(PROBE_BATCH_SIZE, clients.size()); n > 0; n--) {
+            cursor %= clients.size();
+            due.add(clients.get(cursor++).resource().id());
         }
-        reached.removeIf(client ->
+        reachedNewClients.removeIf(client ->
                 state.backedMicros(client).isPresent() || state.resource(client).isEmpty());
-        knockAt(due, state);
+        probeAll(due, state);
     }
 
     /** Probes the agents of recently added clients that were never reached. Call only on the thread of {@link #probeAgents}. */
-    void tryNewAgents() {
-        ClusterState state = record.get();
+    void probeNewAgents() {
+        ClusterState state = clusterState.get();
         if (state.isSeeded() && state.epoch().site() == site) {
-            long since = clock.instant().minus(NEW_FOR).toEpochMilli() * 1000;
-            knockAt(
+            long since = clock.instant().minus(NEW_AGENT_MAX_AGE).toEpochMilli() * 1000;
+            probeAll(
                     state.resources(Resource.Type.CLIENT).stream()
                             .map(client -> client.resource().id())
                             .filter(id ->
                                     BackupFreshness.addedMicros(id) > since
                                             && isNeverReached(state, id))
-                            .limit(KNOCKS)
+                            .limit(PROBE_BATCH_SIZE)
                             .collect(Collectors.toSet()),
                     state);
         }
     }
 
     private boolean isNeverReached(ClusterState state, UUID client) {
-        return state.backedMicros(client).isEmpty() && !reached.contains(client);
+        return state.backedMicros(client).isEmpty() && !reachedNewClients.contains(client);
     }
 
-    private void knockAt(Set<UUID> due, ClusterState state) {
-        StateQueries lookup = StateQueries.in(state);
+    private void probeAll(Set<UUID> due, ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (UUID client : due) {
-                watched(lookup, client)
+                monitoredAddress(queries, client)
                         .ifPresentOrElse(
-                                address -> threads.execute(() -> knock(client, address)),
-                                () -> silent.remove(client));
+                                address -> threads.execute(() -> probe(client, address)),
+                                () -> silentClients.remove(client));
             }
         }
     }
 
-    private void knock(UUID client, Endpoint address) {
+    private void probe(UUID client, Endpoint address) {
         long now = clock.millis() * 1000;
-        if (listens.test(address)) {
-            reached.add(client);
-            silent.remove(client);
+        if (isListening.test(address)) {
+            reachedNewClients.add(client);
+            silentClients.remove(client);
         } else {
-            silent.merge(
+            silentClients.merge(
                     client,
                     new Silence(address, now, now),
                     (was, is) ->
@@ -176,49 +178,49 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     /** The address of a client's agent, if it was not revoked since its last backup, and is scheduled at this site or was never reached. */
-    private Optional<Endpoint> watched(StateQueries lookup, UUID id) {
-        ClusterState state = lookup.state();
-        return lookup.client(id)
+    private Optional<Endpoint> monitoredAddress(StateQueries queries, UUID id) {
+        ClusterState state = queries.state();
+        return queries.client(id)
                 .filter(client -> state.epoch().site() == site && !client.view().roaming())
                 .filter(_ -> !state.revokedSince().test(id, state.backedMicros(id).orElse(0L)))
-                .filter(client -> lookup.unbacked(client, site).isEmpty())
+                .filter(client -> queries.noBackupReason(client, site).isEmpty())
                 .filter(client ->
-                        JobScheduler.schedule(lookup, client).isPresent()
+                        JobScheduler.backupScheduleOf(queries, client).isPresent()
                                 || isNeverReached(state, id))
-                .flatMap(client -> lookup.at(client.view().address(), site));
+                .flatMap(client -> queries.addressAt(client.view().address(), site));
     }
 
     /** Returns a health fact, sorted by name, for each agent that has missed more than one probe and made no backup since. */
-    public Stream<Fact> facts() {
-        return facts(StateQueries.in(record.get()));
+    public Stream<Fact> healthFacts() {
+        return healthFacts(StateQueries.of(clusterState.get()));
     }
 
     /** Like {@link #healthFacts()}, limited to the clients that {@code queries} lists. */
-    public Stream<Fact> facts(StateQueries lookup) {
-        if (silent.isEmpty()) {
+    public Stream<Fact> healthFacts(StateQueries queries) {
+        if (silentClients.isEmpty()) {
             return Stream.empty();
         }
-        return lookup.clients().stream()
+        return queries.clients().stream()
                 .flatMap(client ->
-                        Optional.ofNullable(silent.get(client.id()))
-                                .flatMap(silence -> fact(lookup, client.id(), silence))
+                        Optional.ofNullable(silentClients.get(client.id()))
+                                .flatMap(silence -> fact(queries, client.id(), silence))
                                 .stream())
                 .sorted(Comparator.comparing(Fact.AgentSilent::client))
                 .map(Fact.class::cast);
     }
 
-    private Optional<Fact.AgentSilent> fact(StateQueries lookup, UUID id, Silence silence) {
-        return watched(lookup, id)
+    private Optional<Fact.AgentSilent> fact(StateQueries queries, UUID id, Silence silence) {
+        return monitoredAddress(queries, id)
                 .filter(silence.address()::equals)
                 .filter(_ -> silence.triedMicros() > silence.sinceMicros())
-                .filter(_ -> lookup.state().backedMicros(id).orElse(0L) < silence.triedMicros())
-                .flatMap(_ -> lookup.client(id))
+                .filter(_ -> queries.state().backedMicros(id).orElse(0L) < silence.triedMicros())
+                .flatMap(_ -> queries.client(id))
                 .map(client ->
                         new Fact.AgentSilent(
                                 client.view().name(),
                                 silence.address(),
                                 silence.sinceMicros(),
-                                isNeverReached(lookup.state(), id)));
+                                isNeverReached(queries.state(), id)));
     }
 
     @Override

@@ -38,13 +38,13 @@ import org.slf4j.LoggerFactory;
 /** Periodically feeds the cluster's health to this node's {@link AlertDispatcher}, and has all nodes send test alerts. */
 public final class AlertService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AlertService.class);
-    private static final Duration BUSY = Duration.ofSeconds(5);
-    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration BUSY_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(30);
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final String self;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final String nodeId;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
     private final AlertDispatcher dispatcher;
 
     /**
@@ -54,37 +54,38 @@ public final class AlertService implements AutoCloseable {
     public AlertService(
             NodeConfig config,
             PrivateKey key,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
             Supplier<NodeApi> api,
             Timing timing) {
-        this.self = config.node();
-        this.log = log;
-        this.watch = watch;
+        this.nodeId = config.node();
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
         this.dispatcher =
                 new AlertDispatcher(
-                        self,
+                        nodeId,
                         config.data(),
                         key,
-                        log::submit,
+                        stateStore::submit,
                         scope -> AdminReportReader.read(api.get(), scope, timing.clock().instant()),
-                        threads,
+                        executor,
                         timing);
     }
 
     /** Starts the periodic health checks. */
     public void start(SiteStateMachineDriver controller, HealthCollector collector) {
-        threads.execute(() -> {
+        executor.execute(() -> {
             long began = System.nanoTime();
-            while (!threads.isShutdown()) {
+            while (!executor.isShutdown()) {
                 try {
-                    controller.tempo().rest(BUSY, CALM);
+                    controller.idleBackoff().sleep(BUSY_INTERVAL, IDLE_INTERVAL);
                     if (controller.state().config().leaves()) {
-                        continue; // a node that is being removed has an outdated view of the cluster
+                        continue; // a node that is being removed has an outdated view of the
+                        // cluster
                     }
-                    dispatcher.round(
-                            log.state(),
-                            () -> sight(controller, collector),
+                    dispatcher.dispatch(
+                            stateStore.state(),
+                            () -> snapshot(controller, collector),
                             Duration.ofNanos(System.nanoTime() - began));
                 } catch (InterruptedException e) {
                     return;
@@ -95,13 +96,13 @@ public final class AlertService implements AutoCloseable {
         });
     }
 
-    private HealthSnapshot sight(SiteStateMachineDriver controller, HealthCollector collector) {
-        boolean led = controller.serves();
-        ClusterState state = log.state();
+    private HealthSnapshot snapshot(SiteStateMachineDriver controller, HealthCollector collector) {
+        boolean led = controller.isServing();
+        ClusterState state = stateStore.state();
         List<Need> needs = collector.needsWithOwnAlarms();
         Set<String> silent = new HashSet<>();
         Map<String, Set<String>> peers = new HashMap<>();
-        for (PeerMonitor.PeerStatus seen : watch.all()) {
+        for (PeerMonitor.PeerStatus seen : peerMonitor.all()) {
             String node = seen.node().id();
             if (seen.reachable()) {
                 seen.description()
@@ -121,7 +122,7 @@ public final class AlertService implements AutoCloseable {
         }
         // Check leadership before and after, because only the leader knows some findings.
         HealthSnapshot.Leader leader =
-                led && controller.serves()
+                led && controller.isServing()
                         ? HealthSnapshot.Leader.SELF
                         : controller.activeLeader().isPresent()
                                 ? HealthSnapshot.Leader.OTHER
@@ -129,26 +130,26 @@ public final class AlertService implements AutoCloseable {
         return new HealthSnapshot(state, needs, leader, silent, peers);
     }
 
-    public List<HostHealthReport.UnsentAlert> mute() {
-        return dispatcher.mute();
+    public List<HostHealthReport.UnsentAlert> unsentAlerts() {
+        return dispatcher.unsentAlerts();
     }
 
-    List<AlertTried> test(AlertTrial trial, Function<NodeAddress, NodeApi> nodes) {
-        ClusterState state = log.state();
+    List<AlertTried> sendTestAlert(AlertTrial trial, Function<NodeAddress, NodeApi> nodes) {
+        ClusterState state = stateStore.state();
         String name = trial.alert();
         Resource alert =
                 state.resource(Resource.Type.ALERT, name)
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.NOT_FOUND,
-                                        "Node " + self + " knows no alert " + name,
+                                        "Node " + nodeId + " knows no alert " + name,
                                         "See: holdfast alert list"))
                         .resource();
-        Mbr mbr = StateQueries.in(state).mbr();
+        Mbr mbr = StateQueries.of(state).mbr();
         List<AlertTried> all = new ArrayList<>();
-        all.add(new AlertTried(name, self, dispatcher.test(mbr.name(), alert).orElse(null)));
-        if (!LeaderRouter.isSentOn()) {
-            for (PeerMonitor.PeerStatus other : watch.round()) {
+        all.add(new AlertTried(name, nodeId, dispatcher.sendTest(mbr.name(), alert).orElse(null)));
+        if (!LeaderRouter.isForwarded()) {
+            for (PeerMonitor.PeerStatus other : peerMonitor.pollAll()) {
                 try {
                     all.addAll(
                             other.reachable()
@@ -170,6 +171,6 @@ public final class AlertService implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

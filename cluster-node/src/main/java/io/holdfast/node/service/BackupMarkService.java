@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Writes an operator's mark on a backup, on the leader. Thread-safe. */
-record BackupMarkService(RaftClusterStateStore log, PieceService pieces) {
+record BackupMarkService(RaftClusterStateStore stateStore, PieceService pieces) {
     Marking mark(Marking request) {
         BackupMark mark =
                 BackupMark.ofWord(Letters.lower(request.mark()))
@@ -23,23 +23,24 @@ record BackupMarkService(RaftClusterStateStore log, PieceService pieces) {
                                         "Mark it good or bad"));
         UUID id = request.piece();
         boolean good = mark == BackupMark.GOOD;
-        log.submit(replacing(id, good).orElseGet(() -> adding(pieces.piece(id), good)).toCommand());
+        stateStore.submit(
+                replaceMark(id, good).orElseGet(() -> addMark(pieces.piece(id), good)).toCommand());
         return new Marking(id, mark.word(), request.reason());
     }
 
     /** Replaces an existing mark without using the catalog, so that a suspect backup can be resolved after it has expired. */
-    private Optional<BackupMarks> replacing(UUID id, boolean good) {
-        return BackupMarks.all(log.state())
+    private Optional<BackupMarks> replaceMark(UUID id, boolean good) {
+        return BackupMarks.all(stateStore.state())
                 .flatMap(marks ->
                         marks
-                                .on(id)
+                                .directMark(id)
                                 .map(old -> marks.withJudgement(id, old.timeMicros(), good))
                                 .stream())
                 .findFirst();
     }
 
-    private BackupMarks adding(PieceView backup, boolean good) {
-        return BackupMarks.of(log.state(), backup.client())
+    private BackupMarks addMark(PieceView backup, boolean good) {
+        return BackupMarks.of(stateStore.state(), backup.client())
                 .withJudgement(backup.piece(), backup.backupTime().micros(), good);
     }
 }

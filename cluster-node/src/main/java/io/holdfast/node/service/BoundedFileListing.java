@@ -36,17 +36,17 @@ final class BoundedFileListing {
     /** Reads entries up to the limits. A truncated listing ends with an entry of type {@code more}. */
     static List<EntryView> of(Iterator<ListEntry> found, String folder, boolean recursive) {
         // Everything after the requested folder's path counts toward the name's length.
-        int mostAbove =
+        int maxParentBytes =
                 recursive ? Integer.MAX_VALUE : folder.getBytes(StandardCharsets.UTF_8).length + 1;
         List<EntryView> entries = new ArrayList<>();
         long chars = 0;
         while (found.hasNext()) {
-            ListEntry said = found.next();
-            if (said.getType().equals(PieceListingJob.CLOSED)) {
-                entries.add(EntryView.closed(AgentReportTruncator.count(said.getSize())));
+            ListEntry reported = found.next();
+            if (reported.getType().equals(PieceListingJob.CLOSED)) {
+                entries.add(EntryView.closed(AgentReportTruncator.clampCount(reported.getSize())));
                 break;
             }
-            EntryView next = entry(said, mostAbove);
+            EntryView next = entry(reported, maxParentBytes);
             chars += next.path().length() + Objects.toString(next.linkTarget(), "").length();
             if (entries.size() == MAX_ENTRIES || chars > MAX_CHARS) {
                 entries.add(EntryView.more(entries.size()));
@@ -57,8 +57,8 @@ final class BoundedFileListing {
         return entries;
     }
 
-    private static String path(byte[] path, int mostAbove) {
-        int from = Math.min(mostAbove, Bytes.lastIndexOf(path, (byte) '/') + 1);
+    private static String truncatedPath(byte[] path, int maxParentBytes) {
+        int from = Math.min(maxParentBytes, Bytes.lastIndexOf(path, (byte) '/') + 1);
         int name = path.length - from;
         return name <= MAX_NAME_BYTES
                 ? PathBytes.text(path)
@@ -68,9 +68,9 @@ final class BoundedFileListing {
                         + " bytes)";
     }
 
-    private static EntryView entry(ListEntry e, int mostAbove) {
+    private static EntryView entry(ListEntry e, int maxParentBytes) {
         return new EntryView(
-                path(e.getPath().toByteArray(), mostAbove),
+                truncatedPath(e.getPath().toByteArray(), maxParentBytes),
                 TYPES.contains(e.getType()) ? e.getType() : "unknown",
                 e.getMode(),
                 e.getUid(),

@@ -42,24 +42,24 @@ import java.util.function.Supplier;
 /** Has a client's agent compare its backups, or decrypt a part of one for a download. Thread-safe; blocks. */
 final class BrowseService implements BrowseApi {
     private static final Duration COMPARE_DEADLINE = Duration.ofMinutes(4);
-    private static final List<String> KINDS =
+    private static final List<String> CHANGE_KINDS =
             List.of("added", "removed", "changed", "metadata", "damaged");
-    private static final int MOST_PATH_BYTES = 8 << 10;
+    private static final int MAX_PATH_BYTES = 8 << 10;
 
     private final Supplier<StateQueries> state;
     private final LeaderRouter router;
-    private final NodeRpcClients peers;
+    private final NodeRpcClients rpcClients;
     private final PieceService pieces;
     private final OpenDownloads downloads = new OpenDownloads();
 
     BrowseService(
             Supplier<StateQueries> state,
             LeaderRouter router,
-            NodeRpcClients peers,
+            NodeRpcClients rpcClients,
             PieceService pieces) {
         this.state = state;
         this.router = router;
-        this.peers = peers;
+        this.rpcClients = rpcClients;
         this.pieces = pieces;
     }
 
@@ -69,32 +69,33 @@ final class BrowseService implements BrowseApi {
     }
 
     private ChangeList compare(Comparison request) {
-        StateQueries lookup = state.get();
-        CatalogRow newer = pieces.row(lookup, request.piece());
-        CatalogRow older = pieces.row(lookup, request.since());
+        StateQueries queries = state.get();
+        CatalogRow newer = pieces.catalogRow(queries, request.piece());
+        CatalogRow older = pieces.catalogRow(queries, request.since());
         if (!older.record().client().equals(newer.record().client())) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "These backups are of two clients",
                     "Choose two of one client");
         }
-        Client client = lookup.client(newer.record().client().toString());
+        Client client = queries.client(newer.record().client().toString());
         String path = request.path().isEmpty() ? newer.record().root() : request.path();
         CompareOrder order =
                 CompareOrder.newBuilder()
-                        .setContext(peers.context())
-                        .setOlder(access(lookup, client, older))
-                        .setNewer(access(lookup, client, newer))
-                        .setOlderPath(below(older, path))
-                        .setNewerPath(below(newer, path))
+                        .setContext(rpcClients.context())
+                        .setOlder(readAccess(queries, client, older))
+                        .setNewer(readAccess(queries, client, newer))
+                        .setOlderPath(relativePath(older, path))
+                        .setNewerPath(relativePath(newer, path))
                         .setSkip(Math.max(0, request.skip()))
                         .setLimit(ChangeList.MOST + 1)
                         .build();
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
-            return page(
-                    peers.agent(agent(lookup, client), client.id(), COMPARE_DEADLINE)
+            return readPage(
+                    rpcClients
+                            .agent(agentEndpoint(queries, client), client.id(), COMPARE_DEADLINE)
                             .compare(order),
                     path);
         } catch (StatusRuntimeException e) {
@@ -106,7 +107,7 @@ final class BrowseService implements BrowseApi {
         }
     }
 
-    private static String below(CatalogRow backup, String path) {
+    private static String relativePath(CatalogRow backup, String path) {
         String root = backup.record().root();
         if (!ClientResource.isIn(path, root)) {
             throw new ApiException(
@@ -118,31 +119,32 @@ final class BrowseService implements BrowseApi {
     }
 
     /** Reads one page, and no more replies than a well-behaved agent sends. */
-    private static ChangeList page(Iterator<CompareReply> replies, String top) {
+    private static ChangeList readPage(Iterator<CompareReply> replies, String basePath) {
         List<PathChange> changes = new ArrayList<>();
         List<ChangeTotal> totals = new ArrayList<>();
-        for (int i = 0; i <= ChangeList.MOST + KINDS.size() && replies.hasNext(); i++) {
+        for (int i = 0; i <= ChangeList.MOST + CHANGE_KINDS.size() && replies.hasNext(); i++) {
             CompareReply reply = replies.next();
-            String kind = KINDS.contains(reply.getKind()) ? reply.getKind() : "changed";
-            long bytes = AgentReportTruncator.count(reply.getBytes());
+            String kind = CHANGE_KINDS.contains(reply.getKind()) ? reply.getKind() : "changed";
+            long bytes = AgentReportTruncator.clampCount(reply.getBytes());
             if (reply.getCount() != 0) {
                 totals.add(
-                        new ChangeTotal(kind, AgentReportTruncator.count(reply.getCount()), bytes));
+                        new ChangeTotal(
+                                kind, AgentReportTruncator.clampCount(reply.getCount()), bytes));
                 continue;
             }
             String name =
                     PathEscaper.of(
                             reply.getPath()
-                                    .substring(0, Math.min(MOST_PATH_BYTES, reply.getPath().size()))
+                                    .substring(0, Math.min(MAX_PATH_BYTES, reply.getPath().size()))
                                     .toByteArray());
             changes.add(
                     new PathChange(
                             kind,
-                            top + (name.isEmpty() || top.endsWith("/") ? "" : "/") + name,
+                            basePath + (name.isEmpty() || basePath.endsWith("/") ? "" : "/") + name,
                             reply.getFolder(),
                             bytes));
         }
-        totals.sort(Comparator.comparingInt(total -> KINDS.indexOf(total.kind())));
+        totals.sort(Comparator.comparingInt(total -> CHANGE_KINDS.indexOf(total.kind())));
         return new ChangeList(
                 changes.subList(0, Math.min(ChangeList.MOST, changes.size())),
                 changes.size() > ChangeList.MOST,
@@ -155,18 +157,18 @@ final class BrowseService implements BrowseApi {
         return new Downloadable(consent(state.get(), client).isPresent());
     }
 
-    private static Optional<SignedStatement> consent(StateQueries lookup, UUID client) {
-        return lookup.state()
+    private static Optional<SignedStatement> consent(StateQueries queries, UUID client) {
+        return queries.state()
                 .resource(client)
                 .flatMap(stored -> DownloadPermit.consentOf(stored.resource()));
     }
 
     @Override
     public Download startDownload(DownloadRequest request) {
-        return router.write(leader -> leader.startDownload(request), () -> begin(request));
+        return router.write(leader -> leader.startDownload(request), () -> openDownload(request));
     }
 
-    private Download begin(DownloadRequest request) {
+    private Download openDownload(DownloadRequest request) {
         Caller caller = Caller.current().orElseThrow();
         if (!(caller.signed() instanceof SignedRequest signed)) {
             throw new ApiException(
@@ -174,12 +176,12 @@ final class BrowseService implements BrowseApi {
                     "A download needs a signed request",
                     "Sign it as docs/api.md describes");
         }
-        StateQueries lookup = state.get();
-        CatalogRow row = pieces.row(lookup, request.piece());
-        Client client = lookup.client(row.record().client().toString());
+        StateQueries queries = state.get();
+        CatalogRow row = pieces.catalogRow(queries, request.piece());
+        Client client = queries.client(row.record().client().toString());
         String name = client.view().name();
         SignedStatement consent =
-                consent(lookup, client.id())
+                consent(queries, client.id())
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.REFUSED,
@@ -188,17 +190,19 @@ final class BrowseService implements BrowseApi {
                                                 + name));
         DownloadOrder order =
                 DownloadOrder.newBuilder()
-                        .setContext(peers.context())
-                        .setPiece(access(lookup, client, row))
+                        .setContext(rpcClients.context())
+                        .setPiece(readAccess(queries, client, row))
                         .setConsent(consent)
-                        .setPermit(permit(signed, lookup.mbr().cluster()))
+                        .setPermit(permit(signed, queries.mbr().cluster()))
                         .setRequest(ByteString.copyFrom(signed.body()))
                         .build();
         OpenDownloads.Transfer transfer = downloads.add(caller.id());
         try {
             DownloadReply head =
-                    transfer.begin(
-                            () -> peers.agent(agent(lookup, client), client.id()).download(order));
+                    transfer.begin(() ->
+                            rpcClients
+                                    .agent(agentEndpoint(queries, client), client.id())
+                                    .download(order));
             String file =
                     Iterables.getLast(
                             Splitter.on('/')
@@ -211,7 +215,8 @@ final class BrowseService implements BrowseApi {
                                                     + request.path()));
             return head.getZip()
                     ? new Download(transfer.id, file + ".zip", null)
-                    : new Download(transfer.id, file, AgentReportTruncator.count(head.getSize()));
+                    : new Download(
+                            transfer.id, file, AgentReportTruncator.clampCount(head.getSize()));
         } catch (StatusRuntimeException e) {
             throw failure("The agent of " + name + " did not begin the download", e);
         }
@@ -243,26 +248,27 @@ final class BrowseService implements BrowseApi {
         }
     }
 
-    private static Endpoint agent(StateQueries lookup, Client client) {
-        JobService.requireNotSuspended(lookup, client);
-        return lookup.physical(new Identifier(client.view().address(), "READ", List.of(), ""))
+    private static Endpoint agentEndpoint(StateQueries queries, Client client) {
+        JobService.requireNotSuspended(queries, client);
+        return queries.toPhysical(new Identifier(client.view().address(), "READ", List.of(), ""))
                 .endpoint();
     }
 
     /** Returns the location and ticket with which the agent reads a backup. */
-    private FindStore access(StateQueries lookup, Client client, CatalogRow row) {
+    private FindStore readAccess(StateQueries queries, Client client, CatalogRow row) {
         Identifier input =
-                lookup.physicalToRead(
-                        JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece()),
+                queries.toPhysicalForRead(
+                        JobPlanner.readIdentifier(
+                                Identifier.parse(row.record().location()), row.piece()),
                         row.piece());
         return FindStore.newBuilder()
                 .setInput(input.toString())
                 .setTicket(
-                        peers.ticket(
+                        rpcClients.signTicket(
                                 JobPlanner.readTicket(
                                         UUID.randomUUID(),
                                         client,
-                                        lookup.key(client).domain(),
+                                        queries.domainKey(client).domain(),
                                         row.header()),
                                 input.endpoint()))
                 .build();
@@ -274,6 +280,6 @@ final class BrowseService implements BrowseApi {
                         ApiException.Kind.REFUSED,
                         what + ": it cannot do that",
                         "Upgrade it to 0.3")
-                : PieceService.unavailable(what, AgentReportTruncator.refusal(e));
+                : PieceService.toApiException(what, AgentReportTruncator.wrapError(e));
     }
 }

@@ -68,36 +68,36 @@ import org.slf4j.LoggerFactory;
  */
 public final class CertificateManager implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateManager.class);
-    private static final Duration ROUND = Duration.ofMillis(500);
-    private static final Duration CALM = Duration.ofSeconds(10);
-    private static final Duration SILENT = Duration.ofSeconds(30);
-    private static final Duration SOON = Duration.ofDays(30);
-    private static final Duration CLOCKS = Duration.ofMinutes(5);
-    private static final Duration LOOK = Duration.ofMinutes(1);
-    private static final int AT_ONCE = 16;
-    private static final Set<String> SETTLED = Set.of("ACTIVE", "STANDBY", "WITNESS");
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(500);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
+    private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(30);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
+    private static final Duration EXPIRY_CACHE_TTL = Duration.ofMinutes(1);
+    private static final int MAX_CONCURRENT_PUSHES = 16;
+    private static final Set<String> STABLE_ROLES = Set.of("ACTIVE", "STANDBY", "WITNESS");
 
     private final NodeConfig config;
     private final TlsMaterial tls;
-    private final Map<String, TlsMaterial> own = new LinkedHashMap<>();
+    private final Map<String, TlsMaterial> identitiesBySubject = new LinkedHashMap<>();
     private final Optional<AgentCertIssuer> issuer;
     private final AgentCredentialUpdater updater;
     private final RevocationList revocations;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final BiConsumer<StateCommand, UUID> submit;
     private final Supplier<String> role;
     private final InstantSource clock;
-    private final Map<UUID, Seen> seen = new ConcurrentHashMap<>();
-    private List<VersionedResource> learned = List.of();
-    private @Nullable List<VersionedResource> clientsBefore;
-    private volatile @Nullable Endings endings;
-    private final Semaphore dialling = new Semaphore(AT_ONCE);
-    private final AgentCertPollThrottle pace = new AgentCertPollThrottle();
+    private final Map<UUID, Seen> lastPollByClient = new ConcurrentHashMap<>();
+    private List<VersionedResource> appliedRevocations = List.of();
+    private @Nullable List<VersionedResource> previousClients;
+    private volatile @Nullable Endings expiryCache;
+    private final Semaphore pushPermits = new Semaphore(MAX_CONCURRENT_PUSHES);
+    private final AgentCertPollThrottle throttle = new AgentCertPollThrottle();
 
     /** Digest of the revocation list in the previous round. */
-    private String digestBefore;
+    private String previousDigest;
 
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     private record Endings(Instant at, List<HostHealthReport.ExpiringCertificate> all) {}
 
@@ -111,7 +111,7 @@ public final class CertificateManager implements AutoCloseable {
      * @param isReached whether the last poll returned a valid certificate
      */
     private record Seen(
-            @Nullable Validity life,
+            @Nullable Validity validity,
             String digest,
             boolean busy,
             long nextNanos,
@@ -133,40 +133,41 @@ public final class CertificateManager implements AutoCloseable {
     public CertificateManager(
             NodeConfig config,
             TlsMaterial tls,
-            List<TlsMaterial> others,
+            List<TlsMaterial> otherIdentities,
             Optional<AgentCertIssuer> issuer,
             RevocationList revocations,
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             BiConsumer<StateCommand, UUID> submit,
             Supplier<String> role,
             InstantSource clock) {
         this.config = config;
         this.tls = tls;
         this.issuer = issuer;
-        this.updater = new AgentCredentialUpdater(config, tls, issuer, revocations, record, clock);
+        this.updater =
+                new AgentCredentialUpdater(config, tls, issuer, revocations, clusterState, clock);
         this.revocations = revocations;
-        this.record = record;
+        this.clusterState = clusterState;
         this.submit = submit;
         this.role = role;
         this.clock = clock;
-        this.digestBefore = revocations.digest();
-        own.put(tls.identity().subject(), tls);
-        others.forEach(t -> own.put(t.identity().subject(), t));
+        this.previousDigest = revocations.digest();
+        identitiesBySubject.put(tls.identity().subject(), tls);
+        otherIdentities.forEach(t -> identitiesBySubject.put(t.identity().subject(), t));
     }
 
     public void start(IdleBackoff backoff) {
-        threads.execute(() -> run(backoff));
+        executor.execute(() -> run(backoff));
     }
 
     private void run(IdleBackoff backoff) {
         try {
             while (true) {
                 try {
-                    round();
+                    runRound();
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
                     LOG.warn("Certificate maintenance failed: {}", e.toString());
                 }
-                backoff.rest(ROUND, CALM);
+                backoff.sleep(BUSY_INTERVAL, IDLE_INTERVAL);
             }
         } catch (InterruptedException e) {
             // Closed.
@@ -174,22 +175,22 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     /** Applies new revocations, and polls the agents that are due. */
-    private void round() throws IOException {
-        ClusterState state = record.get();
+    private void runRound() throws IOException {
+        ClusterState state = clusterState.get();
         if (!state.isSeeded()) {
             return;
         }
-        boolean settled = SETTLED.contains(role.get());
+        boolean settled = STABLE_ROLES.contains(role.get());
         List<VersionedResource> revoked = state.resources(Resource.Type.REVOCATION);
-        if (!revoked.equals(learned)) {
+        if (!revoked.equals(appliedRevocations)) {
             revocations.learn(
                     revoked.stream()
                             .map(r -> RevocationResource.of(r.resource()).signed())
                             .toList());
-            learned = revoked;
+            appliedRevocations = revoked;
         }
         List<VersionedResource> clients = state.resources(Resource.Type.CLIENT);
-        if (hasOneGone(clients)) {
+        if (wasClientRemoved(clients)) {
             revocations.clients(this::isClient);
         }
         if (settled && !revocations.isCurrent()) {
@@ -200,39 +201,40 @@ public final class CertificateManager implements AutoCloseable {
         }
         long now = System.nanoTime();
         String digest = revocations.digest();
-        boolean isNew = !digest.equals(digestBefore);
-        digestBefore = digest;
-        if (seen.size() > clients.size()) {
-            seen.keySet().removeIf(id -> state.resource(id).isEmpty());
+        boolean isNew = !digest.equals(previousDigest);
+        previousDigest = digest;
+        if (lastPollByClient.size() > clients.size()) {
+            lastPollByClient.keySet().removeIf(id -> state.resource(id).isEmpty());
         }
         // Revocations bypass the throttle.
         for (VersionedResource client : clients) {
-            Seen last = seen.get(client.resource().id());
+            Seen last = lastPollByClient.get(client.resource().id());
             if ((last == null
                             ? isNew
                             : !last.busy()
                                     && last.isReached()
-                                    && !last.digest().equals(news(digest, client.resource())))
+                                    && !last.digest()
+                                            .equals(updateDigest(digest, client.resource())))
                     && hasKey(client.resource())) {
-                begin(client.resource(), () -> tellNews(client.resource()));
+                startPoll(client.resource(), () -> pushUpdates(client.resource()));
             }
         }
         for (VersionedResource client :
-                pace.next(clients, one -> isToBeAsked(one.resource(), now), now)) {
-            begin(
+                throttle.acquire(clients, one -> isPollDue(one.resource(), now), now)) {
+            startPoll(
                     client.resource(),
                     () -> {
                         try {
-                            visit(client.resource());
+                            pollAgent(client.resource());
                         } finally {
-                            pace.ended();
+                            throttle.release();
                         }
                     });
         }
     }
 
     /** Returns a value that changes whenever there is a revocation or domain move to deliver to the client's agent. */
-    private static String news(String revocationsDigest, Resource client) {
+    private static String updateDigest(String revocationsDigest, Resource client) {
         String move = client.optional().get(DedupDomainMoveFields.MOVE);
         return move == null || DedupDomainMoveFields.isPending(client)
                 ? revocationsDigest
@@ -241,18 +243,18 @@ public final class CertificateManager implements AutoCloseable {
 
     /** Whether a client was removed since the previous round. True in the first round. */
     @SuppressWarnings("ReferenceEquality") // the list instance is reused until a client changes
-    private boolean hasOneGone(List<VersionedResource> clients) {
-        List<VersionedResource> before = clientsBefore;
-        clientsBefore = clients;
+    private boolean wasClientRemoved(List<VersionedResource> clients) {
+        List<VersionedResource> before = previousClients;
+        previousClients = clients;
         return before == null
                 || before != clients
                         && before.stream()
                                 .anyMatch(one ->
-                                        record.get().resource(one.resource().id()).isEmpty());
+                                        clusterState.get().resource(one.resource().id()).isEmpty());
     }
 
     private boolean isClient(String id) {
-        ClusterState state = record.get();
+        ClusterState state = clusterState.get();
         try {
             // The cluster state is briefly empty while a node changes its lineage.
             return !state.isSeeded() || state.resource(UUID.fromString(id)).isPresent();
@@ -265,65 +267,67 @@ public final class CertificateManager implements AutoCloseable {
         return client.optional().containsKey(AgentPublicKey.field(keySite(client)));
     }
 
-    private boolean isToBeAsked(Resource client, long nowNanos) {
-        Seen last = seen.get(client.id());
+    private boolean isPollDue(Resource client, long nowNanos) {
+        Seen last = lastPollByClient.get(client.id());
         return (last == null || !last.busy() && nowNanos - last.nextNanos() >= 0) && hasKey(client);
     }
 
-    private void begin(Resource client, Runnable visit) {
-        seen.compute(
+    private void startPoll(Resource client, Runnable poll) {
+        lastPollByClient.compute(
                 client.id(),
                 (_, last) ->
                         last == null
                                 ? new Seen(null, "", true, 0, null, false)
                                 : new Seen(
-                                        last.life(),
+                                        last.validity(),
                                         last.digest(),
                                         true,
                                         0,
                                         last.problem(),
                                         last.isReached()));
-        threads.execute(visit);
+        executor.execute(poll);
     }
 
-    private void tellNews(Resource client) {
+    private void pushUpdates(Resource client) {
         try {
-            dialling.acquire();
+            pushPermits.acquire();
         } catch (InterruptedException e) {
             return; // closed
         }
         try {
-            visit(client);
+            pollAgent(client);
         } finally {
-            dialling.release();
+            pushPermits.release();
         }
     }
 
-    private void visit(Resource client) {
-        Seen last = seen.getOrDefault(client.id(), new Seen(null, "", true, 0, null, false));
+    private void pollAgent(Resource client) {
+        Seen last =
+                lastPollByClient.getOrDefault(
+                        client.id(), new Seen(null, "", true, 0, null, false));
         Seen next;
         try {
-            next = ask(client);
+            next = updateAgent(client);
         } catch (StatusRuntimeException e) {
-            next = silent(last, String.valueOf(AgentReportTruncator.refusal(e).getMessage()));
+            next = failedPoll(last, String.valueOf(AgentReportTruncator.wrapError(e).getMessage()));
         } catch (ApiException e) {
-            next = silent(last, String.valueOf(e.getMessage()));
+            next = failedPoll(last, String.valueOf(e.getMessage()));
         } catch (CertificateException | FormatException e) {
-            next = silent(last, "Its agent shows no certificate that can be read");
+            next = failedPoll(last, "Its agent shows no certificate that can be read");
         }
         String problem = next.problem();
         if (problem != null && !problem.equals(last.problem())) {
             LOG.info("Client {}: {}", client.name(), problem);
         }
-        seen.put(client.id(), next);
+        lastPollByClient.put(client.id(), next);
     }
 
-    private static Seen silent(Seen last, String why) {
+    private static Seen failedPoll(Seen last, String why) {
         return new Seen(
-                last.life(),
+                last.validity(),
                 last.digest(),
                 false,
-                System.nanoTime() + SILENT.toNanos(),
+                System.nanoTime() + RETRY_DELAY.toNanos(),
                 why,
                 false);
     }
@@ -333,25 +337,25 @@ public final class CertificateManager implements AutoCloseable {
      * manages the only agent of a device, roaming client or survivor.
      */
     private Site keySite(Resource client) {
-        StateQueries lookup = StateQueries.in(record.get());
+        StateQueries queries = StateQueries.of(clusterState.get());
         return config.site() == Site.DR
-                        && lookup.state().epoch().site() == Site.DR
-                        && lookup.client(client.id())
-                                .filter(c -> c.view().isAtNeitherSite() || lookup.isSurvivor(c))
+                        && queries.state().epoch().site() == Site.DR
+                        && queries.client(client.id())
+                                .filter(c -> c.view().isAtNeitherSite() || queries.isSurvivor(c))
                                 .isPresent()
                 ? Site.LOCAL
                 : config.site();
     }
 
-    private Seen ask(Resource client) throws CertificateException {
+    private Seen updateAgent(Resource client) throws CertificateException {
         ClientResource view = ClientResource.of(client);
         Endpoint address =
                 config.site() == Site.DR ? view.drAddress().orElse(view.address()) : view.address();
-        String told = news(revocations.digest(), client);
+        String digest = updateDigest(revocations.digest(), client);
         AgentCredentialUpdater.Result result = updater.update(client, keySite(client), address);
         return new Seen(
                 result.certificate().map(Validity::of).orElse(null),
-                told,
+                digest,
                 false,
                 System.nanoTime() + config.certificates().every().toNanos(),
                 result.problem().orElse(null),
@@ -364,7 +368,8 @@ public final class CertificateManager implements AutoCloseable {
     String certify(CertificateApi.AgentToCertify agent) {
         AgentCertIssuer own = issuer();
         Resource client =
-                record.get()
+                clusterState
+                        .get()
                         .resource(agent.client())
                         .map(VersionedResource::resource)
                         .filter(r -> r.type() == Resource.Type.CLIENT)
@@ -408,7 +413,7 @@ public final class CertificateManager implements AutoCloseable {
                     }
                 } else {
                     String subject = PeerIdentity.from(chain.get(0)).subject();
-                    TlsMaterial material = own.get(subject);
+                    TlsMaterial material = identitiesBySubject.get(subject);
                     if (material != null) {
                         material.renew(chain);
                         renewed.add(subject);
@@ -441,7 +446,7 @@ public final class CertificateManager implements AutoCloseable {
                     "See: holdfast client revoke --help, and the same of node and operator");
         }
         Instant now = clock.instant();
-        if (Duration.between(revocation.until(), now).abs().compareTo(CLOCKS) > 0) {
+        if (Duration.between(revocation.until(), now).abs().compareTo(MAX_CLOCK_SKEW) > 0) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "Refused a revocation of "
@@ -462,7 +467,8 @@ public final class CertificateManager implements AutoCloseable {
         // Names have one-second resolution, so a revocation repeated within a second already
         // exists.
         Optional<Resource> same =
-                record.get()
+                clusterState
+                        .get()
                         .resource(Resource.Type.REVOCATION, resource.name())
                         .map(VersionedResource::resource)
                         .filter(there ->
@@ -491,9 +497,10 @@ public final class CertificateManager implements AutoCloseable {
     // Views
 
     /** Returns the certificates that this node knows of without querying other nodes. */
-    public List<CertificateView> known() {
+    public List<CertificateView> knownCertificates() {
         List<CertificateView> all = new ArrayList<>();
-        own.forEach((subject, t) -> all.add(view(subject, subject, t.chain(), true)));
+        identitiesBySubject.forEach(
+                (subject, t) -> all.add(view(subject, subject, t.chain(), true)));
         issuer.ifPresent(i ->
                 all.add(
                         view(
@@ -506,7 +513,7 @@ public final class CertificateManager implements AutoCloseable {
             all.add(view("issuer/members", "issuer of members", List.of(members), false));
         }
         all.add(view("root", "root", List.of(tls.root()), false));
-        ClusterState state = record.get();
+        ClusterState state = clusterState.get();
         for (VersionedResource resource : state.resources(Resource.Type.OPERATOR)) {
             OperatorResource operator = OperatorResource.of(resource.resource());
             Instant until = Instant.parse(operator.until());
@@ -517,14 +524,14 @@ public final class CertificateManager implements AutoCloseable {
                             operator.name(),
                             "record",
                             moment(until),
-                            !revoked && clock.instant().plus(SOON).isAfter(until),
+                            !revoked && clock.instant().plus(EXPIRY_WARNING_PERIOD).isAfter(until),
                             revoked ? "revoked" : null,
                             null));
         }
         for (VersionedResource client : state.resources(Resource.Type.CLIENT)) {
-            Seen last = seen.get(client.resource().id());
+            Seen last = lastPollByClient.get(client.resource().id());
             if (last != null) {
-                all.add(agent(client.resource(), last));
+                all.add(agentView(client.resource(), last));
             }
         }
         return all;
@@ -537,11 +544,11 @@ public final class CertificateManager implements AutoCloseable {
                 .isPresent();
     }
 
-    private CertificateView agent(Resource client, Seen last) {
+    private CertificateView agentView(Resource client, Seen last) {
         String name = client.name() + " (" + config.site().word() + ")";
         String subject = "agent/" + client.id();
-        Validity life = last.life();
-        if (life == null) {
+        Validity validity = last.validity();
+        if (validity == null) {
             return new CertificateView(
                     subject,
                     name,
@@ -552,7 +559,7 @@ public final class CertificateManager implements AutoCloseable {
                     null);
         }
         try {
-            tls.revocations().check(subject, life.begins());
+            tls.revocations().check(subject, validity.begins());
         } catch (CertificateException e) {
             return new CertificateView(subject, name, config.node(), null, false, "revoked", null);
         }
@@ -560,9 +567,9 @@ public final class CertificateManager implements AutoCloseable {
                 subject,
                 name,
                 config.node(),
-                moment(life.until()),
+                moment(validity.until()),
                 // Renewal starts with a third left, so reaching a quarter means that it is failing.
-                updater.endsWithin(0.25, life.until()),
+                updater.expiresWithin(0.25, validity.until()),
                 last.problem(),
                 null);
     }
@@ -572,7 +579,7 @@ public final class CertificateManager implements AutoCloseable {
         Instant until = chain.get(0).getNotAfter().toInstant();
         Duration third =
                 Duration.between(chain.get(0).getNotBefore().toInstant(), until).dividedBy(3);
-        Duration soon = third.compareTo(SOON) < 0 ? third : SOON;
+        Duration soon = third.compareTo(EXPIRY_WARNING_PERIOD) < 0 ? third : EXPIRY_WARNING_PERIOD;
         return new CertificateView(
                 subject,
                 name,
@@ -584,7 +591,7 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     /** Returns a placeholder for the certificates of an unreachable node. */
-    static CertificateView unanswered(NodeAddress node) {
+    static CertificateView unreachableView(NodeAddress node) {
         String identity = PeerIdentity.NODE + "/" + node.id();
         return new CertificateView(
                 identity, identity, node.id(), null, false, "the node did not answer", null);
@@ -595,14 +602,15 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     /** Returns the certificates that expire soon and need attention. Cached for a minute. */
-    public List<HostHealthReport.ExpiringCertificate> ending() {
-        Endings last = endings;
+    public List<HostHealthReport.ExpiringCertificate> expiringSoon() {
+        Endings last = expiryCache;
         Instant now = clock.instant();
-        if (last == null || Duration.between(last.at(), now).abs().compareTo(LOOK) >= 0) {
+        if (last == null
+                || Duration.between(last.at(), now).abs().compareTo(EXPIRY_CACHE_TTL) >= 0) {
             last =
                     new Endings(
                             now,
-                            known().stream()
+                            knownCertificates().stream()
                                     .filter(CertificateView::endsSoon)
                                     .filter(c -> c.until() != null)
                                     .map(c ->
@@ -612,13 +620,13 @@ public final class CertificateManager implements AutoCloseable {
                                                     Objects.requireNonNull(c.until()).micros(),
                                                     Objects.requireNonNullElse(c.problem(), "")))
                                     .toList());
-            endings = last;
+            expiryCache = last;
         }
         return last.all();
     }
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

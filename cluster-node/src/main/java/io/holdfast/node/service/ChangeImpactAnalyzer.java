@@ -52,25 +52,25 @@ final class ChangeImpactAnalyzer {
             return state;
         }
 
-        void take(String what, StateCommand command, List<ForecastView.Refusal> refused) {
+        void apply(String label, StateCommand command, List<ForecastView.Refusal> refused) {
             CommandEntry entry =
                     new CommandEntry(new UUID(0, index), state.epoch(), nowMicros, command);
             LogEntryResult applied = state.apply(entry, index++);
             state = applied.state();
             if (applied.reply() instanceof CommandReply.Refused refusal) {
-                refused.add(new ForecastView.Refusal(what, refusal.message(), refusal.next()));
+                refused.add(new ForecastView.Refusal(label, refusal.message(), refusal.next()));
             }
         }
     }
 
     /** Returns, per client, the backups that the change newly expires at one or both sites. */
-    static List<ForecastView.Ending> ending(
+    static List<ForecastView.Ending> newlyExpiring(
             List<RetentionView.Piece> before, List<RetentionView.Piece> after) {
         Map<UUID, Set<String>> known = new HashMap<>();
-        before.forEach(p -> known.put(p.piece(), expires(p)));
+        before.forEach(p -> known.put(p.piece(), expiringSites(p)));
         Map<String, List<RetentionView.Piece>> ending = new TreeMap<>();
         for (RetentionView.Piece piece : after) {
-            Set<String> now = expires(piece);
+            Set<String> now = expiringSites(piece);
             now.removeAll(known.getOrDefault(piece.piece(), Set.of()));
             if (!now.isEmpty()) {
                 ending.computeIfAbsent(piece.clientName(), _ -> new ArrayList<>()).add(piece);
@@ -92,7 +92,7 @@ final class ChangeImpactAnalyzer {
                 .toList();
     }
 
-    private static Set<String> expires(RetentionView.Piece piece) {
+    private static Set<String> expiringSites(RetentionView.Piece piece) {
         return piece.sites().stream()
                 .filter(s -> s.verdict().equals("EXPIRE"))
                 .map(RetentionView.AtSite::site)
@@ -100,14 +100,14 @@ final class ChangeImpactAnalyzer {
     }
 
     /** Returns the names of the clients that are no longer scheduled after the change. */
-    static List<String> stopped(StateQueries before, StateQueries after) {
-        Set<String> stopped = new TreeSet<>(BackupFreshness.names(before));
-        stopped.removeAll(BackupFreshness.names(after));
+    static List<String> unscheduledClients(StateQueries before, StateQueries after) {
+        Set<String> stopped = new TreeSet<>(BackupFreshness.scheduledClientNames(before));
+        stopped.removeAll(BackupFreshness.scheduledClientNames(after));
         return List.copyOf(stopped);
     }
 
     /** Returns the sources that their clients no longer back up after the change. */
-    static List<String> dropped(StateQueries before, StateQueries after) {
+    static List<String> droppedSources(StateQueries before, StateQueries after) {
         List<String> dropped = new ArrayList<>();
         for (StateQueries.Client client : before.clients()) {
             after.client(client.id())
@@ -125,8 +125,8 @@ final class ChangeImpactAnalyzer {
     }
 
     /** Returns the endpoints in use that DR can no longer reach after the change. */
-    static List<String> unreachable(StateQueries before, StateQueries after) {
-        return ApiViewFactory.unmapped(after, Site.DR).stream()
+    static List<String> newlyUnreachable(StateQueries before, StateQueries after) {
+        return ApiViewFactory.unmappedIdentifiers(after, Site.DR).stream()
                 .map(IdentifierView::logical)
                 .filter(logical ->
                         before.view(Identifier.parse(logical), Site.DR).physical() != null)
@@ -135,13 +135,13 @@ final class ChangeImpactAnalyzer {
     }
 
     /** Warns about clients that end up with a retention lock but no quota: nobody could delete a flood of their backups. */
-    static Optional<String> unbounded(StateQueries before, StateQueries after) {
+    static Optional<String> missingQuotaWarning(StateQueries before, StateQueries after) {
         List<String> names =
                 after.clients().stream()
-                        .filter(now -> isUnbounded(after, now))
+                        .filter(now -> isLockedWithoutQuota(after, now))
                         .filter(now ->
                                 before.client(now.id())
-                                        .filter(was -> isUnbounded(before, was))
+                                        .filter(was -> isLockedWithoutQuota(before, was))
                                         .isEmpty())
                         .map(client -> client.view().name())
                         .sorted()
@@ -150,19 +150,19 @@ final class ChangeImpactAnalyzer {
                 ? Optional.empty()
                 : Optional.of(
                         "Locked and without a quota: "
-                                + DestructiveChanges.some(names)
+                                + DestructiveChanges.abbreviate(names)
                                 + ". If one of them is compromised, it can fill 95 % of a disk, or a bucket without limit, and nothing can be deleted until the lock ends. Set --quota SIZE.");
     }
 
-    private static boolean isUnbounded(StateQueries record, StateQueries.Client client) {
-        return record.policy(client).locks()
+    private static boolean isLockedWithoutQuota(StateQueries queries, StateQueries.Client client) {
+        return queries.policy(client).locks()
                 && !client.view().isDevice()
                 && !client.view().retired()
-                && ClientUploadQuota.limit(record, client).isEmpty();
+                && ClientUploadQuota.limit(queries, client).isEmpty();
     }
 
     /** Describes the policies whose retention lock becomes longer. */
-    static List<String> locked(StateQueries before, StateQueries after) {
+    static List<String> extendedLocks(StateQueries before, StateQueries after) {
         return after.state().resources(Resource.Type.POLICY).stream()
                 .map(r -> PolicyResource.of(r.resource()))
                 .filter(PolicyResource::locks)

@@ -22,12 +22,12 @@ import java.util.function.Supplier;
 final class ClientRenames {
     private final ClusterState state;
 
-    private final Supplier<Map<String, Resource>> reserved;
+    private final Supplier<Map<String, Resource>> clientsByFormerName;
 
     ClientRenames(ClusterState state) {
         this.state = state;
         // Lazy, because this scans all clients and most writes introduce no new name.
-        reserved =
+        clientsByFormerName =
                 Suppliers.memoize(() -> {
                     Map<String, Resource> names = new HashMap<>();
                     state.resources(Resource.Type.CLIENT)
@@ -37,7 +37,7 @@ final class ClientRenames {
     }
 
     private static void reserve(Map<String, Resource> names, Resource client) {
-        ClientNames.former(client).forEach(name -> names.put(name, client));
+        ClientNames.formerNames(client).forEach(name -> names.put(name, client));
     }
 
     /**
@@ -45,31 +45,32 @@ final class ClientRenames {
      *
      * @throws ApiException REFUSED if the client cannot take the name now
      */
-    Resource checked(Resource next) {
+    Resource prepareWrite(Resource next) {
         if (next.type() != Resource.Type.CLIENT) {
             return next;
         }
         Optional<Resource> old = state.resource(next.id()).map(VersionedResource::resource);
         if (old.filter(was -> was.name().equals(next.name())).isEmpty()) {
-            requireFree(next);
-            old.ifPresent(this::requireNoBackup);
+            requireNameNotReserved(next);
+            old.ifPresent(this::requireNoRunningBackup);
         }
         if (old.isEmpty()) {
             return next;
         }
-        Set<String> former = new LinkedHashSet<>(ClientNames.former(old.get()));
+        Set<String> former = new LinkedHashSet<>(ClientNames.formerNames(old.get()));
         former.add(old.get().name());
         former.remove(next.name());
-        if (former.isEmpty() && !next.optional().containsKey(ClientNames.FORMER)) {
+        if (former.isEmpty() && !next.optional().containsKey(ClientNames.FORMER_NAMES_KEY)) {
             return next;
         }
-        Resource written = next.withOptional(ClientNames.FORMER, String.join("\n", former));
-        reserve(reserved.get(), written);
+        Resource written =
+                next.withOptional(ClientNames.FORMER_NAMES_KEY, String.join("\n", former));
+        reserve(clientsByFormerName.get(), written);
         return written;
     }
 
-    private void requireFree(Resource client) {
-        Resource holder = reserved.get().get(client.name());
+    private void requireNameNotReserved(Resource client) {
+        Resource holder = clientsByFormerName.get().get(client.name());
         if (holder != null && !holder.id().equals(client.id())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -80,7 +81,7 @@ final class ClientRenames {
     }
 
     /** A backup's ticket names its client, and a new leader must be able to issue the same one. */
-    private void requireNoBackup(Resource client) {
+    private void requireNoRunningBackup(Resource client) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.state() == JobState.OPEN && job.isBackup()) {
                 throw new ApiException(

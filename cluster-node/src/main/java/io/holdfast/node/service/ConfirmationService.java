@@ -17,7 +17,7 @@ import java.util.List;
 record ConfirmationService(ClusterStateStore store, InstantSource clock) {
     Confirmation confirm(Confirmation request) {
         ClusterState state = store.state();
-        StateQueries.Client client = StateQueries.in(state).client(request.client());
+        StateQueries.Client client = StateQueries.of(state).client(request.client());
         List<String> named = request.sources();
         List<String> sources =
                 named == null || named.isEmpty()
@@ -26,23 +26,23 @@ record ConfirmationService(ClusterStateStore store, InstantSource clock) {
                                 .map(name -> source(client.view(), name))
                                 .distinct()
                                 .toList();
-        Site machine = MachinesInService.addressed(client.view(), state.epoch().site());
+        Site machine = MachinesInService.addressedMachine(client.view(), state.epoch().site());
         long now = Moment.at(clock.instant()).micros();
         Boolean always = request.always();
         List<String> confirmed = Boolean.FALSE.equals(always) ? List.of() : sources;
         MachinesInService before = MachinesInService.of(state, client.id());
         MachinesInService next =
-                before.with(
+                before.withMachineInService(
                         confirmed,
                         machine,
                         now,
                         source ->
-                                LateBackup.knownMicros(
+                                LateBackup.newestAvailableMicros(
                                         state, client.id(), machine.peer(), source, now));
         store.submit((always == null ? next : next.withReplicated(sources, always)).toCommand());
         return new Confirmation(
                 client.view().name(),
-                before.unconfirmed(confirmed, machine, now),
+                before.unconfirmedSources(confirmed, machine, now),
                 always,
                 request.reason());
     }

@@ -13,12 +13,15 @@ final class DatabaseSourceCheck {
      * @param existingSources not checked, so that they never block another change
      * @param packagedMethods the methods installed as packages, which accept any source name
      */
-    static void require(
-            String client, List<String> sources, List<String> before, List<String> packaged) {
+    static void check(
+            String client,
+            List<String> sources,
+            List<String> existingSources,
+            List<String> packagedMethods) {
         for (String source : sources) {
             if (Source.isNamed(source)
-                    && !before.contains(source)
-                    && !packaged.contains(Source.parse(source).method())) {
+                    && !existingSources.contains(source)
+                    && !packagedMethods.contains(Source.parse(source).method())) {
                 DatabaseNames.correction(Source.parse(source))
                         .ifPresent(correction -> {
                             throw new ApiException(

@@ -39,34 +39,34 @@ import java.util.stream.Stream;
  * harmless counts. Pure; cost is proportional to clients times changed plans.
  */
 public final class DestructiveChanges {
-    private static final int NAMED = 10;
+    private static final int MAX_LISTED_NAMES = 10;
 
     /** Schedules are compared from a fixed date, so that the result is the same at approval time. */
-    private static final Instant SOME_DAY = Instant.parse("2024-01-01T00:00:00Z");
+    private static final Instant REFERENCE_DATE = Instant.parse("2024-01-01T00:00:00Z");
 
-    private static final int DAYS = 400;
+    private static final int SCHEDULE_HORIZON_DAYS = 400;
 
     /** Resource types that affect many clients at once. */
-    private static final Set<Resource.Type> PLANS =
+    private static final Set<Resource.Type> PLAN_TYPES =
             Set.of(Resource.Type.GROUP, Resource.Type.POLICY, Resource.Type.SCHEDULE);
 
     private final StateQueries before;
     private final StateQueries after;
-    private final Map<String, Long> pauses;
+    private final Map<String, Long> gapHoursByCron;
 
     /**
      * The states before and after each plan change. Writes are applied one by one, and the requester can make them stop
      * partway.
      */
-    private final List<ClusterState> between;
+    private final List<ClusterState> intermediateStates;
 
     private DestructiveChanges(
             StateQueries before,
             StateQueries after,
-            List<ClusterState> between,
-            Map<String, Long> pauses) {
-        this.between = between;
-        this.pauses = pauses;
+            List<ClusterState> intermediateStates,
+            Map<String, Long> gapHoursByCron) {
+        this.intermediateStates = intermediateStates;
+        this.gapHoursByCron = gapHoursByCron;
         this.before = before;
         this.after = after;
     }
@@ -77,13 +77,13 @@ public final class DestructiveChanges {
      * @throws ApiException USAGE if a resource is malformed or written twice
      */
     public static DestructiveChanges of(ClusterState now, Requests.Changes changes) {
-        ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, SOME_DAY);
+        ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, REFERENCE_DATE);
         List<ForecastView.Refusal> refused = new ArrayList<>();
         Set<UUID> written = new HashSet<>();
-        List<ClusterState> between = new ArrayList<>();
+        List<ClusterState> intermediateStates = new ArrayList<>();
         boolean replanned = false;
         for (ResourceView view : changes.put()) {
-            Resource next = ResourceService.checked(view);
+            Resource next = ResourceService.validate(view);
             if (!written.add(next.id())) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
@@ -95,15 +95,15 @@ public final class DestructiveChanges {
                         "Send only its final state");
             }
             boolean replans =
-                    PLANS.contains(next.type())
+                    PLAN_TYPES.contains(next.type())
                             && now.resource(next.id())
                                     .filter(old -> !old.resource().equals(next))
                                     .isPresent();
             if (replanned || (replans && written.size() > 1)) {
-                between.add(trial.state());
+                intermediateStates.add(trial.state());
             }
             replanned = replans;
-            trial.take(
+            trial.apply(
                     view.name(),
                     new StateCommand.PutResource(next, StateCommand.ANY_VERSION),
                     refused);
@@ -111,57 +111,67 @@ public final class DestructiveChanges {
 
         changes.delete()
                 .forEach(id ->
-                        trial.take(
+                        trial.apply(
                                 id.toString(),
                                 new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
                                 refused));
         return new DestructiveChanges(
-                StateQueries.in(now), StateQueries.in(trial.state()), between, new HashMap<>());
+                StateQueries.of(now),
+                StateQueries.of(trial.state()),
+                intermediateStates,
+                new HashMap<>());
     }
 
     /** Returns this analysis, and one for each point at which the writes could stop. */
     private Stream<DestructiveChanges> stages() {
         return Stream.concat(
                 Stream.of(this),
-                between.stream()
+                intermediateStates.stream()
                         .map(state ->
                                 new DestructiveChanges(
-                                        before, StateQueries.in(state), List.of(), pauses)));
+                                        before,
+                                        StateQueries.of(state),
+                                        List.of(),
+                                        gapHoursByCron)));
     }
 
     /** Returns the clients whose backups may expire sooner. */
-    public List<Client> keptShorter() {
-        return stages().flatMap(stage -> before.clients().stream().filter(stage::isKeptShorter))
+    public List<Client> clientsWithShorterRetention() {
+        return stages().flatMap(
+                        stage -> before.clients().stream().filter(stage::hasShorterRetention))
                 .distinct()
                 .toList();
     }
 
-    private boolean isKeptShorter(Client client) {
-        return !after.keeping(client.id()).keepsAllOf(before.keeping(client.id()));
+    private boolean hasShorterRetention(Client client) {
+        return !after.retentionOf(client.id()).keepsAllOf(before.retentionOf(client.id()));
     }
 
     /** A sentence for each kind of harm; empty when there is none. */
-    public List<String> lines() {
+    public List<String> describe() {
         Map<String, List<String>> kinds = new LinkedHashMap<>();
-        stages().flatMap(DestructiveChanges::ofClients)
+        stages().flatMap(DestructiveChanges::harmsByClient)
                 .distinct()
                 .forEach(found ->
                         kinds.computeIfAbsent(found.getKey(), _ -> new ArrayList<>())
                                 .add(found.getValue()));
 
-        kinds.put("Backed up no more", ChangeImpactAnalyzer.stopped(before, after));
-        kinds.put("In no new backup", ChangeImpactAnalyzer.dropped(before, after));
-        kinds.put("Nothing at DR would stand for", ChangeImpactAnalyzer.unreachable(before, after));
+        kinds.put("Backed up no more", ChangeImpactAnalyzer.unscheduledClients(before, after));
+        kinds.put("In no new backup", ChangeImpactAnalyzer.droppedSources(before, after));
+        kinds.put(
+                "Nothing at DR would stand for",
+                ChangeImpactAnalyzer.newlyUnreachable(before, after));
         kinds.put(
                 "Locked, and nobody can take that back",
-                ChangeImpactAnalyzer.locked(before, after));
-        kinds.put("People may no longer be told by alert", changed(Resource.Type.ALERT));
-        kinds.put("Backups may no longer be opened with key", changed(Resource.Type.DOMAIN_KEY));
-        kinds.put("Other programs may run as root on clients, by", signed());
+                ChangeImpactAnalyzer.extendedLocks(before, after));
+        kinds.put("People may no longer be told by alert", changedNames(Resource.Type.ALERT));
+        kinds.put(
+                "Backups may no longer be opened with key", changedNames(Resource.Type.DOMAIN_KEY));
+        kinds.put("Other programs may run as root on clients, by", changedStatements());
         List<String> lines = new ArrayList<>();
         kinds.forEach((what, names) -> {
             if (!names.isEmpty()) {
-                lines.add(what + ": " + some(names) + ".");
+                lines.add(what + ": " + abbreviate(names) + ".");
             }
         });
         lines.addAll(ProtectionDowngradeFinder.of(before, after));
@@ -169,29 +179,31 @@ public final class DestructiveChanges {
     }
 
     /** Joins the first few names, and says how many were omitted. */
-    public static String some(List<String> names) {
-        return String.join(", ", names.subList(0, Math.min(NAMED, names.size())))
-                + (names.size() > NAMED ? " and " + (names.size() - NAMED) + " more" : "");
+    public static String abbreviate(List<String> names) {
+        return String.join(", ", names.subList(0, Math.min(MAX_LISTED_NAMES, names.size())))
+                + (names.size() > MAX_LISTED_NAMES
+                        ? " and " + (names.size() - MAX_LISTED_NAMES) + " more"
+                        : "");
     }
 
     /** Returns pairs of a harm and the name of the affected client. */
-    private Stream<Map.Entry<String, String>> ofClients() {
+    private Stream<Map.Entry<String, String>> harmsByClient() {
         return before.clients().stream()
                 .flatMap(was ->
                         after.client(was.id()).stream()
-                                .flatMap(now -> ofClient(was, now).stream())
+                                .flatMap(now -> harmsTo(was, now).stream())
                                 .map(what -> Map.entry(what, was.view().name())));
     }
 
-    private List<String> ofClient(Client was, Client now) {
+    private List<String> harmsTo(Client was, Client now) {
         List<String> found = new ArrayList<>();
         PolicyResource old = before.policy(was);
         PolicyResource next = after.policy(now);
-        if (isKeptShorter(was)) {
+        if (hasShorterRetention(was)) {
             found.add("Backups may end sooner");
         }
         if (isRaised(old.rpo(), next.rpo())
-                || isRarer(schedule(before, was), schedule(after, now))) {
+                || runsLessOften(schedule(before, was), schedule(after, now))) {
             found.add("Backed up less often");
         }
         if (ClientUploadQuota.limit(after, now).orElse(Long.MAX_VALUE)
@@ -201,7 +213,7 @@ public final class DestructiveChanges {
         if (next.maxShrink() > old.maxShrink()) {
             found.add("A backup that has lost more files would count as good");
         }
-        if (leavesOutMore(was.view().rules(), now.view().rules())) {
+        if (excludesMore(was.view().rules(), now.view().rules())) {
             found.add("More may be left out of new backups");
         }
         if (was.view().drAddress().isPresent() && now.view().drAddress().isEmpty()) {
@@ -217,7 +229,7 @@ public final class DestructiveChanges {
                         .entrySet()
                         .containsAll(EscrowedClientSecrets.fields(from).entrySet())
                 || !DedupDomainMoveFields.former(to).containsAll(DedupDomainMoveFields.former(from))
-                || (moves && !DedupDomainMoveFields.hasLeft(to, before.key(was).domain()))) {
+                || (moves && !DedupDomainMoveFields.hasLeft(to, before.domainKey(was).domain()))) {
             found.add("The record would lose keys of");
         } else if (moves
                 || !Objects.equals(
@@ -233,7 +245,7 @@ public final class DestructiveChanges {
         return was.isPresent() && (now.isEmpty() || now.get().compareTo(was.get()) > 0);
     }
 
-    private static boolean leavesOutMore(BackupRules was, BackupRules now) {
+    private static boolean excludesMore(BackupRules was, BackupRules now) {
         // Pattern order matters, so only removing exclusions is certain to be harmless.
         List<String> kept =
                 was.exclude().stream()
@@ -245,33 +257,33 @@ public final class DestructiveChanges {
                 || (now.excludeCaches() && !was.excludeCaches());
     }
 
-    private static Resource resource(StateQueries record, Client client) {
-        return record.state().resource(client.id()).orElseThrow().resource();
+    private static Resource resource(StateQueries queries, Client client) {
+        return queries.state().resource(client.id()).orElseThrow().resource();
     }
 
-    private static Resource schedule(StateQueries record, Client client) {
-        return record.state()
-                .resource(Resource.Type.SCHEDULE, record.group(client).schedule())
+    private static Resource schedule(StateQueries queries, Client client) {
+        return queries.state()
+                .resource(Resource.Type.SCHEDULE, queries.group(client).schedule())
                 .orElseThrow()
                 .resource();
     }
 
-    private boolean isRarer(Resource was, Resource now) {
+    private boolean runsLessOften(Resource was, Resource now) {
         return !was.info().equals(now.info())
-                && (pauses(now) > pauses(was)
+                && (longestGapHours(now) > longestGapHours(was)
                         || ScheduleResource.of(now).isTighterThan(ScheduleResource.of(was)));
     }
 
     /** Returns the schedule's longest gap between runs, over more than a year. */
-    private long pauses(Resource schedule) {
+    private long longestGapHours(Resource schedule) {
         CronSchedule cron = ScheduleResource.of(schedule).cron();
-        return pauses.computeIfAbsent(
+        return gapHoursByCron.computeIfAbsent(
                 cron.toString(),
                 _ -> {
                     ZonedDateTime at =
-                            cron.next(SOME_DAY.atZone(ZoneOffset.UTC))
+                            cron.next(REFERENCE_DATE.atZone(ZoneOffset.UTC))
                                     .truncatedTo(ChronoUnit.HOURS);
-                    ZonedDateTime end = at.plusDays(DAYS);
+                    ZonedDateTime end = at.plusDays(SCHEDULE_HORIZON_DAYS);
                     long longest = 0;
                     while (at.isBefore(end)) {
                         ZonedDateTime next =
@@ -284,20 +296,20 @@ public final class DestructiveChanges {
     }
 
     /** Returns the vendors and methods whose signed statement changes. Re-signing the same statement does not count. */
-    private List<String> signed() {
+    private List<String> changedStatements() {
         return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                 .flatMap(type -> after.state().resources(type).stream())
                 .map(VersionedResource::resource)
                 .filter(now ->
                         before.state()
                                 .resource(now.id())
-                                .filter(was -> says(was.resource(), now))
+                                .filter(was -> hasSameStatement(was.resource(), now))
                                 .isEmpty())
                 .map(now -> now.type().word() + " " + now.name())
                 .toList();
     }
 
-    private static boolean says(Resource was, Resource now) {
+    private static boolean hasSameStatement(Resource was, Resource now) {
         return was.equals(now)
                 || was.type() == now.type()
                         && SignedAdminStatement.of(was)
@@ -305,7 +317,7 @@ public final class DestructiveChanges {
                                 .equals(SignedAdminStatement.of(now).statement());
     }
 
-    private List<String> changed(Resource.Type type) {
+    private List<String> changedNames(Resource.Type type) {
         return before.state().resources(type).stream()
                 .map(VersionedResource::resource)
                 .filter(was ->

@@ -53,35 +53,35 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DialInListener.class);
 
     /** Several times an agent's maximum reconnect delay. */
-    private static final Duration REFUSAL_SHOWN = Duration.ofMinutes(2);
+    private static final Duration REFUSAL_TTL = Duration.ofMinutes(2);
 
-    private static final String WRONG_KEY =
+    private static final String WRONG_KEY_MESSAGE =
             "the machine that connects is not the one that was enrolled last";
 
     /** By client: when a machine with another key last tried to attach, in monotonic nanoseconds. */
     private final Map<UUID, Long> wrongKeyAt = new ConcurrentHashMap<>();
 
-    private final String node;
+    private final String nodeId;
     private final String host;
     private final TlsMaterial tls;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final SecurityAlarmSink alarms;
     private final DialInService agents = new DialInService(this::refusal);
     private @Nullable Thread thread;
     private @Nullable GrpcServerHost server;
     private volatile @Nullable TunnelProxy proxy;
-    private volatile String problem = "";
+    private volatile String listenProblem = "";
     private boolean closed;
 
     public DialInListener(
             NodeConfig config,
             TlsMaterial tls,
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             SecurityAlarmSink alarms) {
-        this.node = config.node();
+        this.nodeId = config.node();
         this.host = config.listen().host();
         this.tls = tls;
-        this.record = record;
+        this.clusterState = clusterState;
         this.alarms = alarms;
     }
 
@@ -94,27 +94,27 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private void run(IdleBackoff backoff) {
         try {
             while (true) {
-                round(record.get());
-                backoff.rest(Duration.ofMillis(500), Duration.ofSeconds(50));
+                refresh(clusterState.get());
+                backoff.sleep(Duration.ofMillis(500), Duration.ofSeconds(50));
             }
         } catch (InterruptedException e) {
             // Closed.
         }
     }
 
-    private synchronized void round(ClusterState state) {
-        Optional<NodeAddress> self = state.mbr().flatMap(mbr -> mbr.node(node));
+    private synchronized void refresh(ClusterState state) {
+        Optional<NodeAddress> self = state.mbr().flatMap(mbr -> mbr.node(nodeId));
         if (closed || self.isEmpty()) {
             return;
         }
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         agents.announce(
                 Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> lookup.mbr().nodes(site).stream())
+                        .flatMap(site -> queries.mbr().nodes(site).stream())
                         .filter(one -> !one.isStorageNode())
                         .map(one -> NodeAddress.dialIn(one.rest()))
                         .toList());
-        if (server == null && lookup.clients().stream().anyMatch(c -> c.view().roaming())) {
+        if (server == null && queries.clients().stream().anyMatch(c -> c.view().roaming())) {
             listen(NodeAddress.dialIn(self.get().rest()).requirePort());
         }
     }
@@ -131,19 +131,19 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                             .listen(new InetSocketAddress(BindAddressChooser.host(host), port))
                             .service(agents, DialInService.ROLES)
                             .start();
-            problem = "";
+            listenProblem = "";
         } catch (IOException e) {
-            String why = "Roaming clients cannot reach node " + node + ". " + e.getMessage();
-            if (!why.equals(problem)) {
+            String why = "Roaming clients cannot reach node " + nodeId + ". " + e.getMessage();
+            if (!why.equals(listenProblem)) {
                 LOG.warn("{}", why);
             }
-            problem = why;
+            listenProblem = why;
         }
     }
 
     private Optional<Resource> roamingClient(String id) {
-        return StateQueries.uuid(id)
-                .flatMap(record.get()::resource)
+        return StateQueries.parseUuid(id)
+                .flatMap(clusterState.get()::resource)
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT && r.asClient().roaming())
                 .map(VersionedResource::resource);
     }
@@ -155,12 +155,12 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     }
 
     private static Optional<Instant> enrolledSince(Resource client, PublicKey key) {
-        return enrolled(client)
+        return enrolledKey(client)
                 .filter(recorded -> recorded.key().equals(key))
                 .map(AgentPublicKey::since);
     }
 
-    private static Optional<AgentPublicKey> enrolled(Resource client) {
+    private static Optional<AgentPublicKey> enrolledKey(Resource client) {
         try {
             return AgentPublicKey.of(client, Site.LOCAL);
         } catch (FormatException e) {
@@ -171,7 +171,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     private Optional<String> refusal(String id, PublicKey key) {
         Optional<Resource> client = roamingClient(id);
         if (client.isEmpty()) {
-            return Optional.of("Node " + node + " does not know this client as a roaming one");
+            return Optional.of("Node " + nodeId + " does not know this client as a roaming one");
         }
         // Otherwise a machine and its replacement would keep displacing each other's connection.
         if (enrolledSince(client.get(), key).isEmpty()) {
@@ -188,22 +188,21 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
                 .flatMap(client ->
                         isRevoked(client)
                                 ? Optional.of("it was revoked")
-                                : Optional.of(WRONG_KEY).filter(_ -> hasWrongKey(client.id())));
+                                : Optional.of(WRONG_KEY_MESSAGE)
+                                        .filter(_ -> hasWrongKey(client.id())));
     }
 
     private boolean isRevoked(Resource client) {
         return tls.revocations()
                 .until(PeerIdentity.AGENT + "/" + client.id())
                 .filter(until ->
-                        enrolled(client).filter(key -> key.since().isAfter(until)).isEmpty())
+                        enrolledKey(client).filter(key -> key.since().isAfter(until)).isEmpty())
                 .isPresent();
     }
 
     private boolean hasWrongKey(UUID client) {
         Long at = wrongKeyAt.get(client);
-        return at != null
-                && System.nanoTime() - at < REFUSAL_SHOWN.toNanos()
-                && !isConnected(client);
+        return at != null && System.nanoTime() - at < REFUSAL_TTL.toNanos() && !isConnected(client);
     }
 
     /** @throws ApiException when the job is for a roaming agent that this node refuses */
@@ -212,10 +211,10 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         if (why.isEmpty()) {
             return;
         }
-        StateQueries lookup = StateQueries.in(record.get());
-        ClientResource client = lookup.client(job.client().toString()).view();
+        StateQueries queries = StateQueries.of(clusterState.get());
+        ClientResource client = queries.client(job.client().toString()).view();
         // The client's stand-in does not dial in, so its jobs are unaffected.
-        if (JobPlanner.agentOf(lookup, job).equals(client.address())) {
+        if (JobPlanner.agentOf(queries, job).equals(client.address())) {
             Need need = refused(client.name(), why.get());
             throw new ApiException(
                     ApiException.Kind.REFUSED, need.what(), "To readmit it: " + need.next());
@@ -241,7 +240,7 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
         if (tunnels == null || !(target instanceof InetSocketAddress named)) {
             return null;
         }
-        ClusterState state = record.get();
+        ClusterState state = clusterState.get();
         return state.addresses()
                 .clientAt(Endpoint.of(named.getHostString(), named.getPort()))
                 .flatMap(client -> state.resource(Resource.Type.CLIENT, client.name()))
@@ -251,8 +250,8 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     }
 
     /** Adds a roaming client's connection status to its view. */
-    public ClientView described(ClientView view) {
-        return StateQueries.in(record.get())
+    public ClientView withConnectionStatus(ClientView view) {
+        return StateQueries.of(clusterState.get())
                 .client(view.id())
                 .filter(client -> client.view().roaming())
                 .map(_ ->
@@ -263,17 +262,17 @@ public final class DialInListener implements ProxyDetector, AutoCloseable {
     }
 
     /** Returns health facts for a failure to listen, and for agents that are refused without having been revoked. */
-    public Stream<Fact> facts() {
+    public Stream<Fact> healthFacts() {
         Stream<Need> port =
-                Stream.of(problem)
+                Stream.of(listenProblem)
                         .filter(why -> !why.isEmpty())
-                        .map(why -> new Need("dial-in", "node " + node, why, "holdfast status"));
+                        .map(why -> new Need("dial-in", "node " + nodeId, why, "holdfast status"));
         Stream<Need> clients =
                 wrongKeyAt.keySet().stream()
                         .filter(this::hasWrongKey)
                         .flatMap(id -> roamingClient(id.toString()).stream())
                         .filter(client -> !isRevoked(client))
-                        .map(client -> refused(client.name(), WRONG_KEY));
+                        .map(client -> refused(client.name(), WRONG_KEY_MESSAGE));
         return Stream.concat(port, clients).map(Fact.Stated::new);
     }
 

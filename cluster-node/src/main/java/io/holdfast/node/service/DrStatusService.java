@@ -26,26 +26,26 @@ import java.util.function.Supplier;
 
 /** Reports on the two sites, from this node's cluster state and the other nodes' last reports. Thread-safe. */
 public final class DrStatusService implements DisasterApi {
-    private final String self;
+    private final String nodeId;
     private final Site site;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
     private final SiteStateMachineDriver controller;
     private final SurvivorMonitor survivors;
     private final Supplier<Mbr> mbr;
     private final InstantSource clock;
 
     public DrStatusService(
-            RaftClusterStateStore log,
-            PeerMonitor watch,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
             SiteStateMachineDriver controller,
             SurvivorMonitor survivors,
             Supplier<Mbr> mbr,
             InstantSource clock) {
-        this.self = controller.state().config().self();
+        this.nodeId = controller.state().config().self();
         this.site = controller.state().config().site();
-        this.log = log;
-        this.watch = watch;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
         this.controller = controller;
         this.survivors = survivors;
         this.mbr = mbr;
@@ -54,29 +54,29 @@ public final class DrStatusService implements DisasterApi {
 
     @Override
     public StandingView standing() {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         Epoch epoch = controller.epoch();
         Site active = epoch.site();
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         List<StateQueries.Client> clients =
                 active == Site.LOCAL
                         ? List.of()
-                        : lookup.clients().stream().filter(c -> !c.view().retired()).toList();
+                        : queries.clients().stream().filter(c -> !c.view().retired()).toList();
         int waiting =
                 (int)
                         clients.stream()
-                                .filter(c -> lookup.suspension(c, active).isPresent())
+                                .filter(c -> queries.suspensionReason(c, active).isPresent())
                                 .count();
         return new StandingView(
                 mbr.get().name(),
-                self,
+                nodeId,
                 site.word(),
                 Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant())),
                 epoch.toString(),
                 state.isSeeded(),
-                side(state, active),
-                side(state, active.peer()),
-                SiteSwitchViews.change(state.epochs(), active).orElse(null),
+                siteView(state, active),
+                siteView(state, active.peer()),
+                SiteSwitchViews.lastActivation(state.epochs(), active).orElse(null),
                 state.isSeeded()
                         && state.epoch().equals(epoch)
                         && state.repl().mode() == ReplicationStatus.Mode.SYNC,
@@ -86,46 +86,49 @@ public final class DrStatusService implements DisasterApi {
                 state.isAbandoned(active.peer()),
                 clients.size() - waiting,
                 waiting,
-                (int) clients.stream().filter(lookup::isSurvivor).count());
+                (int) clients.stream().filter(queries::isSurvivor).count());
     }
 
-    private StandingView.Side side(ClusterState state, Site which) {
-        List<PeerMonitor.PeerStatus> seen = watch.of(which);
+    private StandingView.Side siteView(ClusterState state, Site which) {
+        List<PeerMonitor.PeerStatus> peers = peerMonitor.membersAt(which);
         return new StandingView.Side(
                 which.word(),
-                mbr.get().nodes(which).stream().map(node -> node(node, seen)).toList(),
-                which == site ? null : watch.silentSince(which).map(Moment::of).orElse(null),
-                which == site || seen.stream().anyMatch(s -> s.atMicros() > 0),
+                mbr.get().nodes(which).stream().map(node -> nodeView(node, peers)).toList(),
+                which == site
+                        ? null
+                        : peerMonitor.unreachableSinceMicros(which).map(Moment::of).orElse(null),
+                which == site || peers.stream().anyMatch(s -> s.lastSeenMicros() > 0),
                 SiteSwitchViews.contacts(state, which));
     }
 
-    private StandingView.Node node(NodeAddress node, List<PeerMonitor.PeerStatus> seen) {
-        if (node.id().equals(self)) {
+    private StandingView.Node nodeView(NodeAddress node, List<PeerMonitor.PeerStatus> peers) {
+        if (node.id().equals(nodeId)) {
             return new StandingView.Node(
-                    self, node.rest().toString(), controller.role(), controller.serves());
+                    nodeId, node.rest().toString(), controller.role(), controller.isServing());
         }
         return new StandingView.Node(
                 node.id(),
                 node.rest().toString(),
-                seen.stream()
+                peers.stream()
                         .filter(s -> s.reachable() && s.node().equals(node))
                         .findFirst()
                         .flatMap(PeerMonitor.PeerStatus::description)
-                        .map(said -> said.state())
+                        .map(description -> description.state())
                         .orElse(null),
                 controller.activeLeader().equals(Optional.of(node.id())));
     }
 
     @Override
     public OutlookView outlook() {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         if (!state.isSeeded()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node " + self + " has not received the cluster state yet",
+                    "Node " + nodeId + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status");
         }
         return SiteSwitchViews.of(
-                survivors.expected(StateQueries.in(state)), controller.epoch().site().peer());
+                survivors.withExpectedSurvivors(StateQueries.of(state)),
+                controller.epoch().site().peer());
     }
 }

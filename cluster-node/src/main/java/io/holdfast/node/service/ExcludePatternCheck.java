@@ -45,11 +45,11 @@ final class ExcludePatternCheck {
      *
      * @param existing the client's current patterns, which are not checked so that they block no other change
      */
-    static void require(String client, List<String> patterns, List<String> before) {
+    static void check(String client, List<String> patterns, List<String> existing) {
         List<String> found =
                 patterns.stream()
-                        .filter(pattern -> !before.contains(pattern))
-                        .flatMap(pattern -> mistake(pattern).stream())
+                        .filter(pattern -> !existing.contains(pattern))
+                        .flatMap(pattern -> findMistake(pattern).stream())
                         .toList();
         if (!found.isEmpty()) {
             throw new ApiException(
@@ -59,7 +59,7 @@ final class ExcludePatternCheck {
         }
     }
 
-    private static Optional<String> mistake(String pattern) {
+    private static Optional<String> findMistake(String pattern) {
         // Escaped characters and character classes are deliberate, so mask them.
         String plain = pattern.replaceFirst("^!", "").replaceAll("\\\\.|\\[[^]]+]", "_");
         return MISTAKES.stream()

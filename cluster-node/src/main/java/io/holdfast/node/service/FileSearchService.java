@@ -61,63 +61,66 @@ public final class FileSearchService implements FindApi {
     private static final int MAX_CLIENTS = 2048;
 
     /** No further agents are queried after this time. */
-    private static final Duration WHOLE = Duration.ofSeconds(20);
+    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final Duration ONE_OF_MANY = Duration.ofSeconds(6);
-    private static final Duration ALONE = Duration.ofSeconds(25);
+    private static final Duration AGENT_TIMEOUT = Duration.ofSeconds(6);
+    private static final Duration SINGLE_AGENT_TIMEOUT = Duration.ofSeconds(25);
 
     /** Enough for a small client to index its backups before it answers. */
-    private static final int INDEX_MILLIS = 1_000;
+    private static final int INDEX_WAIT_MILLIS = 1_000;
 
     /** Limits concurrent agent calls across all searches. */
-    private final Semaphore calls = new Semaphore(32, true);
+    private final Semaphore callPermits = new Semaphore(32, true);
 
     private final LeaderRouter router;
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
-    public FileSearchService(LeaderRouter router, RaftClusterStateStore log, NodeRpcClients peers) {
+    public FileSearchService(
+            LeaderRouter router, RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
         this.router = router;
-        this.log = log;
-        this.peers = peers;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
     }
 
     @Override
     public FoundView find(Search search) {
-        SearchResultMerger found = new SearchResultMerger(search);
-        return router.write(leader -> leader.find(search), () -> askAll(search, found));
+        SearchResultMerger results = new SearchResultMerger(search);
+        return router.write(leader -> leader.find(search), () -> searchAll(search, results));
     }
 
-    private FoundView askAll(Search search, SearchResultMerger found) {
-        StateQueries lookup = StateQueries.in(log.state());
+    private FoundView searchAll(Search search, SearchResultMerger results) {
+        StateQueries queries = StateQueries.of(stateStore.state());
         Rights rights =
                 search.scope() == null ? Rights.ADMINISTRATOR : Rights.parse(search.scope());
         List<Client> clients =
                 (search.client() == null
-                                ? lookup.clients()
-                                : List.of(lookup.client(search.client())))
+                                ? queries.clients()
+                                : List.of(queries.client(search.client())))
                         .stream()
-                                .filter(client -> !client.view().isDevice()) // devices have no files
+                                .filter(client ->
+                                        !client.view().isDevice()) // devices have no files
                                 .filter(client ->
                                         rights.may(
                                                 Permission.RESTORE,
-                                                lookup.state()
+                                                queries.state()
                                                         .resource(client.id())
                                                         .orElseThrow()
                                                         .resource()))
                                 .toList();
-        Duration patience = clients.size() == 1 ? ALONE : ONE_OF_MANY;
-        long end = System.nanoTime() + WHOLE.toNanos();
+        Duration timeout = clients.size() == 1 ? SINGLE_AGENT_TIMEOUT : AGENT_TIMEOUT;
+        long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             int asked = 0;
             for (Client client : clients) {
                 long left = end - System.nanoTime();
                 if (asked++ < MAX_CLIENTS
                         && left > 0
-                        && calls.tryAcquire(left, TimeUnit.NANOSECONDS)) {
-                    threads.execute(() -> askOrTell(lookup, client, search, patience, found));
+                        && callPermits.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+                    threads.execute(
+                            () -> searchOrRecordGap(queries, client, search, timeout, results));
                 } else {
-                    found.gap(
+                    results.addGap(
                             client.view().name(),
                             Cause.LEFT_OUT,
                             "Not asked: too many clients for one search. Search it alone");
@@ -128,94 +131,98 @@ public final class FileSearchService implements FindApi {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE, "The search was interrupted", "Try again");
         }
-        return found.view();
+        return results.view();
     }
 
-    private void askOrTell(
-            StateQueries lookup,
+    private void searchOrRecordGap(
+            StateQueries queries,
             Client client,
             Search search,
-            Duration patience,
-            SearchResultMerger found) {
+            Duration timeout,
+            SearchResultMerger results) {
         String name = client.view().name();
         // Cancel the call at the end, or the agent would keep streaming into this node's memory.
         try (Context.CancellableContext call = Context.current().withCancellation()) {
-            call.run(() -> ask(lookup, client, search, patience, found));
+            call.run(() -> searchClient(queries, client, search, timeout, results));
         } catch (StatusRuntimeException e) {
-            found.gap(
+            results.addGap(
                     name,
                     Cause.SILENT,
                     e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
                             ? "Its agent cannot search yet. Install the newest version"
-                            : lookup.readable(
-                                    String.valueOf(AgentReportTruncator.refusal(e).getMessage())));
+                            : queries.withDisplayNames(
+                                    String.valueOf(
+                                            AgentReportTruncator.wrapError(e).getMessage())));
         } catch (RuntimeException e) {
-            found.gap(
+            results.addGap(
                     name,
                     Cause.LEFT_OUT,
-                    e instanceof ApiException said
-                            ? String.valueOf(said.getMessage())
+                    e instanceof ApiException error
+                            ? String.valueOf(error.getMessage())
                             : ErrorText.of(e));
         } finally {
-            calls.release();
+            callPermits.release();
         }
     }
 
-    private void ask(
-            StateQueries lookup,
+    private void searchClient(
+            StateQueries queries,
             Client client,
             Search search,
-            Duration patience,
-            SearchResultMerger found) {
+            Duration timeout,
+            SearchResultMerger results) {
         String name = client.view().name();
         Set<String> leftOut = new TreeSet<>();
-        List<CatalogRow> newest = rows(lookup, client, Long.MAX_VALUE, leftOut::add);
-        List<CatalogRow> meant =
+        List<CatalogRow> newest = restorableBackups(queries, client, Long.MAX_VALUE, leftOut::add);
+        List<CatalogRow> selected =
                 search.at() == null
                         ? newest
-                        : asItWas(lookup.state(), rows(lookup, client, search.at(), leftOut::add));
-        if (meant.size() > JobTickets.MAX_PIECES) {
-            meant = meant.subList(0, JobTickets.MAX_PIECES);
+                        : downToCompleteBackup(
+                                queries.state(),
+                                restorableBackups(queries, client, search.at(), leftOut::add));
+        if (selected.size() > JobTickets.MAX_PIECES) {
+            selected = selected.subList(0, JobTickets.MAX_PIECES);
             leftOut.add(
                     "Only its newest "
-                            + meant.size()
+                            + selected.size()
                             + " backups were searched. For an older one, name its time");
         }
-        leftOut.forEach(why -> found.gap(name, Cause.LEFT_OUT, why));
-        if (meant.isEmpty()) {
+        leftOut.forEach(why -> results.addGap(name, Cause.LEFT_OUT, why));
+        if (selected.isEmpty()) {
             return;
         }
-        if (lookup.suspension(client, lookup.state().epoch().site()).isPresent()) {
-            found.gap(
+        if (queries.suspensionReason(client, queries.state().epoch().site()).isPresent()) {
+            results.addGap(
                     name,
                     Cause.SILENT,
                     "It has no stand-in at DR. With the passphrase, another client can open its backups");
             return;
         }
         FindOrder order =
-                order(lookup, client, Stream.concat(meant.stream(), newest.stream()))
-                        .setPieces(WireCodec.bytes(meant.stream().map(CatalogRow::header).toList()))
+                order(queries, client, Stream.concat(selected.stream(), newest.stream()))
+                        .setPieces(
+                                WireCodec.bytes(selected.stream().map(CatalogRow::header).toList()))
                         .setPattern(search.pattern())
                         .setExact(search.exact())
                         .setLimit(search.limit())
-                        .setWaitMillis(INDEX_MILLIS)
+                        .setWaitMillis(INDEX_WAIT_MILLIS)
                         .build();
-        Site active = lookup.state().epoch().site();
-        Endpoint own = agent(lookup, client);
+        Site active = queries.state().epoch().site();
+        Endpoint own = agentEndpoint(queries, client);
         Optional<Endpoint> other = active == Site.DR ? Optional.empty() : client.view().drAddress();
         Optional<Iterator<FindReply>> replies =
-                heard(own, client, order, patience)
+                startSearch(own, client, order, timeout)
                         .or(() ->
-                                other.flatMap(
-                                        standIn -> heard(standIn, client, order, ONE_OF_MANY)));
+                                other.flatMap(standIn ->
+                                        startSearch(standIn, client, order, AGENT_TIMEOUT)));
         if (replies.isPresent()) {
-            found.answer(
-                    lookup.state(),
+            results.addResponse(
+                    queries.state(),
                     name,
-                    meant.stream().map(CatalogRow::record).toList(),
+                    selected.stream().map(CatalogRow::record).toList(),
                     replies.get());
         } else {
-            found.gap(
+            results.addGap(
                     name,
                     Cause.SILENT,
                     "Its agent at "
@@ -227,15 +234,15 @@ public final class FileSearchService implements FindApi {
     }
 
     /** Starts the search and waits for the first reply. Returns empty if the agent does not respond. */
-    private Optional<Iterator<FindReply>> heard(
-            Endpoint agent, Client client, FindOrder order, Duration patience) {
-        Iterator<FindReply> replies = peers.agent(agent, client.id(), patience).find(order);
+    private Optional<Iterator<FindReply>> startSearch(
+            Endpoint agent, Client client, FindOrder order, Duration timeout) {
+        Iterator<FindReply> replies = rpcClients.agent(agent, client.id(), timeout).find(order);
         try {
             var _ = replies.hasNext();
             return Optional.of(replies);
         } catch (StatusRuntimeException e) {
-            RemoteException said = RpcErrors.of(e);
-            if (said instanceof RemoteException.Unavailable gone && !gone.fromServer()
+            RemoteException error = RpcErrors.of(e);
+            if (error instanceof RemoteException.Unavailable gone && !gone.fromServer()
                     || e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
                 return Optional.empty();
             }
@@ -248,33 +255,34 @@ public final class FileSearchService implements FindApi {
      *
      * @throws RuntimeException if the agent or a catalog does not respond
      */
-    public void index(Client client) {
-        StateQueries lookup = StateQueries.in(log.state());
+    public void updateIndex(Client client) {
+        StateQueries queries = StateQueries.of(stateStore.state());
         List<CatalogRow> all =
-                rows(
-                        lookup,
+                restorableBackups(
+                        queries,
                         client,
                         Long.MAX_VALUE,
                         why -> {
                             throw new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
                         });
         FindOrder order =
-                order(lookup, client, all.stream()).setWaitMillis(5 * INDEX_MILLIS).build();
+                order(queries, client, all.stream()).setWaitMillis(5 * INDEX_WAIT_MILLIS).build();
         try (Context.CancellableContext call = Context.current().withCancellation()) {
             call.run(() ->
-                    peers.agent(agent(lookup, client), client.id(), ONE_OF_MANY)
+                    rpcClients
+                            .agent(agentEndpoint(queries, client), client.id(), AGENT_TIMEOUT)
                             .find(order)
                             .next());
         }
     }
 
-    private static Endpoint agent(StateQueries lookup, Client client) {
-        return lookup.physical(new Identifier(client.view().address(), "READ", List.of(), ""))
+    private static Endpoint agentEndpoint(StateQueries queries, Client client) {
+        return queries.toPhysical(new Identifier(client.view().address(), "READ", List.of(), ""))
                 .endpoint();
     }
 
     /** Given backups newest first, returns those up to and including the first that covers all of the client's sources. */
-    static List<CatalogRow> asItWas(ClusterState state, List<CatalogRow> rows) {
+    static List<CatalogRow> downToCompleteBackup(ClusterState state, List<CatalogRow> rows) {
         return BackupQuery.UNDATED.downToWhole(
                 rows, row -> BackupFactsReader.of(state, row.record()));
     }
@@ -283,16 +291,19 @@ public final class FileSearchService implements FindApi {
      * Returns a client's restorable backups, newest first. Fetches more than a ticket holds, so that callers can detect
      * truncation.
      */
-    private List<CatalogRow> rows(
-            StateQueries lookup, Client client, long untilMicros, Consumer<String> leftOut) {
+    private List<CatalogRow> restorableBackups(
+            StateQueries queries, Client client, long untilMicros, Consumer<String> leftOut) {
         CatalogFilter own = CatalogFilter.all().ofClient(client.id());
         CatalogFilter filter =
                 untilMicros == Long.MAX_VALUE ? own : own.between(Long.MIN_VALUE, untilMicros + 1);
         CatalogResponses<CatalogPiece> asked =
-                CatalogResponses.ask(
-                        NodeRpcClients.catalogsAt(lookup, lookup.state().epoch().site()),
-                        server -> peers.catalog(server).newest(filter, 2 * JobTickets.MAX_PIECES));
-        asked.silent()
+                CatalogResponses.queryAll(
+                        NodeRpcClients.catalogsAt(queries, queries.state().epoch().site()),
+                        server ->
+                                rpcClients
+                                        .catalog(server)
+                                        .newest(filter, 2 * JobTickets.MAX_PIECES));
+        asked.failures()
                 .keySet()
                 .forEach(server ->
                         leftOut.accept(
@@ -303,7 +314,7 @@ public final class FileSearchService implements FindApi {
                 .map(CatalogPiece::row)
                 .filter(row ->
                         BackupQuery.UNDATED.matches(
-                                BackupFactsReader.of(lookup.state(), row.record())))
+                                BackupFactsReader.of(queries.state(), row.record())))
                 .sorted(
                         Comparator.comparingLong(
                                         (CatalogRow row) -> row.record().backupTimeMicros())
@@ -312,13 +323,14 @@ public final class FileSearchService implements FindApi {
     }
 
     /** Builds an order with one ticket for each storage that holds any of these backups. */
-    private FindOrder.Builder order(StateQueries lookup, Client client, Stream<CatalogRow> pieces) {
+    private FindOrder.Builder order(
+            StateQueries queries, Client client, Stream<CatalogRow> pieces) {
         Map<Endpoint, Identifier> inputs = new HashMap<>();
         Map<Identifier, List<ChunkId>> stores = new LinkedHashMap<>();
         for (CatalogRow row : pieces.distinct().limit(JobTickets.MAX_PIECES).toList()) {
             Identifier input =
-                    lookup.physicalToRead(
-                            JobPlanner.readOf(
+                    queries.toPhysicalForRead(
+                            JobPlanner.readIdentifier(
                                     Identifier.parse(row.record().location()), row.piece()),
                             row.piece());
             stores.computeIfAbsent(
@@ -326,13 +338,13 @@ public final class FileSearchService implements FindApi {
                             _ -> new ArrayList<>())
                     .add(row.header());
         }
-        FindOrder.Builder order = FindOrder.newBuilder().setContext(peers.context());
+        FindOrder.Builder order = FindOrder.newBuilder().setContext(rpcClients.context());
         stores.forEach((input, headers) -> {
             TicketBody.Builder ticket =
-                    JobPlanner.namesTicket(client, lookup.key(client).domain(), headers);
+                    JobPlanner.listingTicket(client, queries.domainKey(client).domain(), headers);
             order.addStoresBuilder()
                     .setInput(input.toString())
-                    .setTicket(peers.ticket(ticket, input.endpoint()));
+                    .setTicket(rpcClients.signTicket(ticket, input.endpoint()));
         });
         return order;
     }

@@ -14,23 +14,24 @@ import org.jspecify.annotations.Nullable;
  * switchover ends and could not be found otherwise. One entry per outstanding request. Thread-safe.
  */
 final class ForwardedSwitchovers {
-    private final Map<UUID, NodeApi> leaders = new ConcurrentHashMap<>();
+    private final Map<UUID, NodeApi> leadersByOperation = new ConcurrentHashMap<>();
 
     /** Runs the call, and remembers the operation's leader until it returns. */
-    <T> T sendOn(@Nullable UUID operation, NodeApi leader, Supplier<T> call) {
+    <T> T forward(@Nullable UUID operation, NodeApi leader, Supplier<T> call) {
         if (operation == null) {
             return call.get();
         }
-        leaders.put(operation, leader);
+        leadersByOperation.put(operation, leader);
         try {
             return call.get();
         } finally {
-            leaders.remove(operation, leader);
+            leadersByOperation.remove(operation, leader);
         }
     }
 
     /** Returns the progress of a forwarded switchover, or empty if it was not forwarded. */
-    Optional<MoveView> look(UUID operation) {
-        return Optional.ofNullable(leaders.get(operation)).map(leader -> leader.move(operation));
+    Optional<MoveView> progress(UUID operation) {
+        return Optional.ofNullable(leadersByOperation.get(operation))
+                .map(leader -> leader.move(operation));
     }
 }

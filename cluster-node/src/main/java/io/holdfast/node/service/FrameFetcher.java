@@ -41,9 +41,9 @@ import org.slf4j.LoggerFactory;
  */
 final class FrameFetcher {
     /** A response ends with the frame that takes it past this size. */
-    private static final int ANSWER_BYTES = 4 << 20;
+    private static final int RESPONSE_BYTES = 4 << 20;
 
-    private static final Pattern IDS =
+    private static final Pattern ID_LIST_PATTERN =
             Pattern.compile(
                     "[0-9a-f]{64}(,[0-9a-f]{64}){0," + (PieceApi.FrameRequest.MOST - 1) + "}");
 
@@ -58,7 +58,7 @@ final class FrameFetcher {
     private final Function<Endpoint, StorageTarget> storages;
 
     /** Idle sessions. A request takes its session out, so that none is closed while it is in use. */
-    private final Cache<Key, Session> sessions =
+    private final Cache<Key, Session> idleSessions =
             CacheBuilder.newBuilder()
                     .concurrencyLevel(1)
                     .maximumSize(MAX_SESSIONS)
@@ -80,8 +80,8 @@ final class FrameFetcher {
     }
 
     /** @throws ApiException USAGE if the text is not a comma-separated list of frame ids */
-    static List<ChunkId> ids(String text) {
-        if (!IDS.matcher(text).matches()) {
+    static List<ChunkId> parseIds(String text) {
+        if (!ID_LIST_PATTERN.matcher(text).matches()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "'ids' is not a list of frame ids",
@@ -99,11 +99,11 @@ final class FrameFetcher {
     PieceApi.FrameList fetch(Endpoint storage, ChunkId header, List<ChunkId> ids)
             throws RemoteException {
         Key key = new Key(storage, header);
-        Session kept = sessions.asMap().remove(key);
+        Session kept = idleSessions.asMap().remove(key);
         if (kept != null) {
             try {
                 PieceApi.FrameList answer = fetch(kept, ids);
-                keep(key, kept);
+                cacheSession(key, kept);
                 return answer;
             } catch (RemoteException ended) {
                 close(kept);
@@ -122,14 +122,14 @@ final class FrameFetcher {
             var _ = read(session, List.of(header)); // lets the session read the root without a walk
             return fetch(session, ids);
         } finally {
-            keep(key, session);
+            cacheSession(key, session);
         }
     }
 
-    private void keep(Key key, Session session) {
-        sessions.put(key, session);
+    private void cacheSession(Key key, Session session) {
+        idleSessions.put(key, session);
         CompletableFuture.delayedExecutor(MAX_IDLE.toSeconds() + 1, TimeUnit.SECONDS)
-                .execute(sessions::cleanUp);
+                .execute(idleSessions::cleanUp);
     }
 
     private static PieceApi.FrameList fetch(Session session, List<ChunkId> ids)
@@ -169,7 +169,7 @@ final class FrameFetcher {
                                             "Frame " + id + " is the header of a backup");
                                 }
                                 frames.add(Base64.getEncoder().encodeToString(frame));
-                                if (bytes.addAndGet(frame.length) >= ANSWER_BYTES) {
+                                if (bytes.addAndGet(frame.length) >= RESPONSE_BYTES) {
                                     throw new Enough();
                                 }
                             });

@@ -19,22 +19,22 @@ import java.util.UUID;
 
 /** Stores and lists group restores. The leader's {@code GroupRestorer} runs them. Thread-safe. */
 public final class GroupRestoreService implements GroupRestoreApi {
-    private static final String LIST = "See: holdfast group restores";
-    private static final int TRIES = 3;
+    private static final String LIST_HINT = "See: holdfast group restores";
+    private static final int MAX_ATTEMPTS = 3;
 
     private final LeaderRouter router;
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
     private final InstantSource clock;
 
     public GroupRestoreService(
             LeaderRouter router,
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
             InstantSource clock) {
         this.router = router;
-        this.log = log;
-        this.peers = peers;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
         this.clock = clock;
     }
 
@@ -42,28 +42,32 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> prepareGroupRestore(GroupPlan plan) {
-        return router.saveAnyway(leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
+        return router.saveBypassingPolicy(
+                leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
     }
 
     private synchronized GroupRestore prepare(GroupPlan plan) {
-        Optional<GroupRestoreRecord> known = GroupRestoreRecord.find(log.state(), plan.id());
-        known.ifPresent(GroupRestoreService::requireOwn);
+        Optional<GroupRestoreRecord> known = GroupRestoreRecord.find(stateStore.state(), plan.id());
+        known.ifPresent(GroupRestoreService::requireOwnedByCaller);
         // A fully prepared job is left unchanged, because an approver may be reviewing it.
-        if (known.filter(job -> job.isWhole(log.state()) || job.state() != GroupState.PREPARED)
+        if (known.filter(
+                        job ->
+                                job.hasAllPages(stateStore.state())
+                                        || job.state() != GroupState.PREPARED)
                 .isEmpty()) {
-            StateQueries lookup = StateQueries.in(log.state());
+            StateQueries queries = StateQueries.of(stateStore.state());
             GroupRestorePlanner.prepare(
-                            plan, lookup, piece -> row(lookup, piece), caller(), clock.instant())
-                    .forEach(log::submit);
+                            plan, queries, piece -> row(queries, piece), caller(), clock.instant())
+                    .forEach(stateStore::submit);
         }
-        return job(plan.id()).view(log.state(), false);
+        return job(plan.id()).toView(stateStore.state(), false);
     }
 
-    private CatalogRecord row(StateQueries lookup, UUID piece) {
+    private CatalogRecord row(StateQueries queries, UUID piece) {
         try {
-            return peers.catalogRow(lookup, piece).record();
+            return rpcClients.catalogRow(queries, piece).record();
         } catch (RemoteException e) {
-            throw PieceService.unavailable("The catalog did not answer for backup " + piece, e);
+            throw PieceService.toApiException("The catalog did not answer for backup " + piece, e);
         }
     }
 
@@ -71,7 +75,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
         return Caller.current().orElseThrow().id();
     }
 
-    private static void requireOwn(GroupRestoreRecord job) {
+    private static void requireOwnedByCaller(GroupRestoreRecord job) {
         if (!job.terms().by().equals(caller())) {
             throw ApiException.forbidden(
                     "Refused: group restore " + job.id() + " belongs to " + job.terms().by(),
@@ -81,14 +85,14 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> startGroupRestore(GroupStart start) {
-        return router.saveAnyway(
+        return router.saveBypassingPolicy(
                 leader -> leader.startGroupRestore(start), () -> start(start.id()));
     }
 
     private synchronized GroupRestore start(UUID id) {
         GroupRestoreRecord job = job(id);
-        requireOwn(job);
-        if (!job.isWhole(log.state())
+        requireOwnedByCaller(job);
+        if (!job.hasAllPages(stateStore.state())
                 || job.state() == GroupState.CANCELLING
                 || job.state() == GroupState.CANCELLED) {
             throw new ApiException(
@@ -99,27 +103,28 @@ public final class GroupRestoreService implements GroupRestoreApi {
                     "Run the command again");
         }
         if (job.state() == GroupState.PREPARED) {
-            log.submit(job.write(GroupState.RUNNING));
+            stateStore.submit(job.updateCommand(GroupState.RUNNING));
         }
-        return job(id).view(log.state(), false);
+        return job(id).toView(stateStore.state(), false);
     }
 
     @Override
     public Saved<GroupRestore> cancelGroupRestore(UUID id) {
-        return router.saveAnyway(leader -> leader.cancelGroupRestore(id), () -> cancel(id));
+        return router.saveBypassingPolicy(
+                leader -> leader.cancelGroupRestore(id), () -> cancel(id));
     }
 
     private synchronized GroupRestore cancel(UUID id) {
         for (int tries = 1; ; tries++) {
             GroupRestoreRecord job = job(id);
             if (job.state() != GroupState.PREPARED && job.state() != GroupState.RUNNING) {
-                return job.view(log.state(), false);
+                return job.toView(stateStore.state(), false);
             }
             try {
-                log.submit(job.write(GroupState.CANCELLING));
+                stateStore.submit(job.updateCommand(GroupState.CANCELLING));
             } catch (ApiException e) {
                 // The write is refused if the job started or ended concurrently.
-                if (e.kind() != ApiException.Kind.REFUSED || tries >= TRIES) {
+                if (e.kind() != ApiException.Kind.REFUSED || tries >= MAX_ATTEMPTS) {
                     throw e;
                 }
             }
@@ -128,18 +133,18 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public List<GroupRestore> groupRestores() {
-        ClusterState state = log.state();
-        return GroupRestoreRecord.all(state).stream().map(job -> job.view(state, false)).toList();
+        ClusterState state = stateStore.state();
+        return GroupRestoreRecord.all(state).stream().map(job -> job.toView(state, false)).toList();
     }
 
     @Override
     public GroupRestore groupRestore(UUID id) {
-        ClusterState state = log.state();
-        return job(state, id).view(state, true);
+        ClusterState state = stateStore.state();
+        return job(state, id).toView(state, true);
     }
 
     private GroupRestoreRecord job(UUID id) {
-        return job(log.state(), id);
+        return job(stateStore.state(), id);
     }
 
     private static GroupRestoreRecord job(ClusterState state, UUID id) {
@@ -148,6 +153,6 @@ public final class GroupRestoreService implements GroupRestoreApi {
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
                                 "There is no group restore " + id,
-                                LIST));
+                                LIST_HINT));
     }
 }

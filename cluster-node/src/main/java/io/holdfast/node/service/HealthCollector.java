@@ -49,15 +49,15 @@ import java.util.stream.Stream;
 
 /** Collects the facts for {@link HealthChecks}: from the cluster state, this node, and the other nodes' last reports. No RPCs. */
 public final class HealthCollector {
-    private final String self;
+    private final String nodeId;
     private final Site site;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
     private final StoreReplicationService shipping;
-    private final WriteAckWaiter acks;
+    private final WriteAckWaiter ackWaiter;
     private final Supplier<Mbr> mbr;
     private final SiteStateMachineDriver controller;
-    private final Supplier<HostHealthReport> machine;
+    private final Supplier<HostHealthReport> hostHealth;
     private final List<HealthSource> sources;
     private final SecurityAlarmLog alarms;
     private final InstantSource clock;
@@ -67,27 +67,27 @@ public final class HealthCollector {
      * @param sources the components that contribute further facts
      */
     public HealthCollector(
-            String self,
+            String nodeId,
             Site site,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
             StoreReplicationService shipping,
-            WriteAckWaiter acks,
+            WriteAckWaiter ackWaiter,
             Supplier<Mbr> mbr,
             SiteStateMachineDriver controller,
-            Supplier<HostHealthReport> machine,
+            Supplier<HostHealthReport> hostHealth,
             List<HealthSource> sources,
             SecurityAlarmLog alarms,
             InstantSource clock) {
-        this.self = self;
+        this.nodeId = nodeId;
         this.site = site;
-        this.log = log;
-        this.watch = watch;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
         this.shipping = shipping;
-        this.acks = acks;
+        this.ackWaiter = ackWaiter;
         this.mbr = mbr;
         this.controller = controller;
-        this.machine = machine;
+        this.hostHealth = hostHealth;
         this.sources = List.copyOf(sources);
         this.alarms = alarms;
         this.clock = clock;
@@ -108,36 +108,36 @@ public final class HealthCollector {
         return SecurityAlarmLog.sum(
                 Stream.concat(
                         alarms.alarms().stream(),
-                        watch.all().stream()
-                                .flatMap(seen -> seen.description().stream())
+                        peerMonitor.all().stream()
+                                .flatMap(peer -> peer.description().stream())
                                 .flatMap(node -> node.machine().alarms().stream())));
     }
 
     private List<Need> needs(List<SecurityAlarmLog.Alarm> raised) {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         long now = micros(clock.instant());
         if (controller.state().config().leaves()) {
-            return HealthChecks.of(List.of(new Fact.Leaving(site, true)), now);
+            return HealthChecks.evaluate(List.of(new Fact.Leaving(site, true)), now);
         }
         List<Fact> facts = new ArrayList<>();
-        sites(facts, state);
+        addSiteFacts(facts, state);
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            ShipReport report = shipping.at(where, watch);
+            ShipReport report = shipping.siteReport(where, peerMonitor);
             report.damage().forEach(d -> facts.add(new Fact.Damage(where, d)));
             report.notes().forEach(d -> facts.add(new Fact.Damage(where, d)));
         }
-        facts.addAll(PoolHealthChecks.facts(StateQueries.in(state)));
+        facts.addAll(PoolHealthChecks.facts(StateQueries.of(state)));
         sources.stream()
                 .flatMap(HealthSource::facts)
-                .filter(f -> !(f instanceof Fact.Unanswered silent) || isNews(silent))
+                .filter(f -> !(f instanceof Fact.Unanswered silent) || shouldReport(silent))
                 .forEach(facts::add);
-        machines(facts, state);
-        StateQueries lookup = StateQueries.in(state);
-        facts.addAll(BackupFreshnessCache.of(lookup, clock.instant()));
+        addNodeFacts(facts, state);
+        StateQueries queries = StateQueries.of(state);
+        facts.addAll(BackupFreshnessCache.facts(queries, clock.instant()));
         facts.addAll(GroupRestoreHealthChecks.facts(state, now));
-        facts.addAll(BackupMarkHealthChecks.facts(lookup));
-        facts.addAll(MachineHealthChecks.facts(lookup));
-        Supplier<Set<String>> devices = Suppliers.memoize(() -> devices(lookup));
+        facts.addAll(BackupMarkHealthChecks.facts(queries));
+        facts.addAll(MachineHealthChecks.facts(queries));
+        Supplier<Set<String>> devices = Suppliers.memoize(() -> deviceSubjects(queries));
         raised.forEach(a ->
                 facts.add(
                         new Fact.Alarm(
@@ -146,22 +146,22 @@ public final class HealthCollector {
                                 a.kind(),
                                 a.count(),
                                 micros(a.last()),
-                                lookup.readable(a.message()))));
-        return HealthChecks.of(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
+                                queries.withDisplayNames(a.message()))));
+        return HealthChecks.evaluate(facts, now).stream().sorted(NeedSeverity.WORST_FIRST).toList();
     }
 
     /** Returns the alarm subjects of all device clients. */
-    private static Set<String> devices(StateQueries lookup) {
-        return lookup.clients().stream()
+    private static Set<String> deviceSubjects(StateQueries queries) {
+        return queries.clients().stream()
                 .filter(client -> client.view().isDevice())
                 .map(client -> "client " + client.view().name())
                 .collect(Collectors.toSet());
     }
 
     /** Only the leader queries storages and catalogs. If their node is unreachable, the node is reported instead. */
-    private boolean isNews(Fact.Unanswered silent) {
-        return controller.serves()
-                && watch.all().stream()
+    private boolean shouldReport(Fact.Unanswered silent) {
+        return controller.isServing()
+                && peerMonitor.all().stream()
                         .noneMatch(s ->
                                 !s.reachable() && s.node().host().equals(silent.endpoint().host()));
     }
@@ -170,7 +170,7 @@ public final class HealthCollector {
         return ChronoUnit.MICROS.between(Instant.EPOCH, at);
     }
 
-    private void sites(List<Fact> facts, ClusterState state) {
+    private void addSiteFacts(List<Fact> facts, ClusterState state) {
         SiteRole role = controller.state().role();
         if (role == SiteRole.AWAIT_CONFIRM && mbr.get().has(Site.DR) && !isActiveElsewhere()) {
             facts.add(
@@ -182,7 +182,8 @@ public final class HealthCollector {
         Site active = controller.epoch().site();
         boolean beside = role == SiteRole.STANDBY || role == SiteRole.WITNESS;
         if (beside && active != site && state.isSeeded()) {
-            watch.silentSince(active)
+            peerMonitor
+                    .unreachableSinceMicros(active)
                     .ifPresent(since ->
                             facts.add(
                                     new Fact.ActiveSilent(
@@ -195,7 +196,7 @@ public final class HealthCollector {
         if (controller.state().mayCommand()
                 && mbr.get().has(Site.DR)
                 && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
-            RpoAtRisk risk = acks.atRisk();
+            RpoAtRisk risk = ackWaiter.atRisk();
             facts.add(
                     new Fact.AtRisk(
                             controller.state().replication().name(),
@@ -203,16 +204,17 @@ public final class HealthCollector {
                             risk.changes(),
                             state.unprotectedPieces().size(),
                             risk.bytes(),
-                            state.bindingPolicy() == AckPolicy.PROTECTION && acks.isAway(),
+                            state.bindingPolicy() == AckPolicy.PROTECTION
+                                    && ackWaiter.isOtherSiteAway(),
                             Optional.of(site.peer())
                                     .filter(s ->
-                                            watch.of(s).stream()
+                                            peerMonitor.membersAt(s).stream()
                                                     .noneMatch(
                                                             PeerMonitor.PeerStatus::reachable))));
         }
         if (Set.of(ReplicationStatus.Mode.SYNC, ReplicationStatus.Mode.CATCHUP)
                         .contains(state.repl().mode())
-                && (active == site || watch.silentSince(active).isEmpty())) {
+                && (active == site || peerMonitor.unreachableSinceMicros(active).isEmpty())) {
             Fact.NotShipped.of(state).ifPresent(facts::add);
         }
         if (role == SiteRole.FENCED || role == SiteRole.RECONCILING) {
@@ -223,7 +225,7 @@ public final class HealthCollector {
         if (!controller.problem().isEmpty()
                 && role != SiteRole.ACTIVE
                 && role != SiteRole.STANDBY) {
-            facts.add(new Fact.Stuck(self, controller.problem()));
+            facts.add(new Fact.Stuck(nodeId, controller.problem()));
         }
         state.storageMoves().stream()
                 .filter(FailedOverStorage::isActive)
@@ -238,14 +240,14 @@ public final class HealthCollector {
 
     /** Whether another node is ACTIVE. With a witness, the active site's followers stay in AWAIT_CONFIRM permanently. */
     private boolean isActiveElsewhere() {
-        return watch.all().stream()
+        return peerMonitor.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(s -> s.description().stream())
                 .map(NodeDescription::state)
                 .anyMatch(SiteRole.ACTIVE.name()::equals);
     }
 
-    private static Fact bucket(
+    private static Fact bucketFact(
             NodeAddress node,
             HostHealthReport report,
             ClusterState state,
@@ -253,7 +255,7 @@ public final class HealthCollector {
         return new Fact.BucketState(
                 node.id(),
                 report.bucket(),
-                StateQueries.in(state).devices().stream()
+                StateQueries.of(state).devices().stream()
                         .filter(device -> node.isNamedBy(device.storage().host()))
                         .filter(_ -> node.roles().contains(NodeConfig.STORAGE))
                         .toList(),
@@ -261,17 +263,22 @@ public final class HealthCollector {
     }
 
     /** Finds the clients that upload the most, including the last reports of unreachable nodes. */
-    private List<SpaceHealthChecks.HeavySender> senders(HostHealthReport own, ClusterState state) {
+    private List<SpaceHealthChecks.HeavySender> heavySenders(
+            HostHealthReport own, ClusterState state) {
         List<HostHealthReport> all = new ArrayList<>(List.of(own));
-        watch.all().forEach(seen -> seen.description().ifPresent(said -> all.add(said.machine())));
-        return SpaceHealthChecks.senders(
-                state, all, StoreReplicationService.revokedLately(state, clock.instant()));
+        peerMonitor
+                .all()
+                .forEach(peer ->
+                        peer.description()
+                                .ifPresent(description -> all.add(description.machine())));
+        return SpaceHealthChecks.topSenders(
+                state, all, StoreReplicationService.recentlyRevokedClients(state, clock.instant()));
     }
 
-    private static Fact flooded(String node, Flood flood, ClusterState state) {
-        StateQueries lookup = StateQueries.in(state);
+    private static Fact floodFact(String node, Flood flood, ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
         List<String> there =
-                lookup.clients().stream()
+                queries.clients().stream()
                         .map(StateQueries.Client::view)
                         .filter(client ->
                                 Stream.concat(
@@ -282,52 +289,52 @@ public final class HealthCollector {
                         .toList();
         return new Fact.Flooded(
                 node,
-                new Flood(flood.port(), flood.from(), lookup.subject(flood.who())),
+                new Flood(flood.port(), flood.from(), queries.displayName(flood.who())),
                 there.size() == 1 ? Optional.of(there.getFirst()) : Optional.empty());
     }
 
     /** The bucket of the store at a host, as its node has last reported it. */
     Optional<HostHealthReport.BucketState> bucketAt(String host) {
         Optional<String> node = mbr.get().nodeAt(host).map(NodeAddress::id);
-        return node.equals(Optional.of(self))
-                ? machine.get().bucket()
-                : watch.all().stream()
-                        .filter(seen ->
-                                seen.reachable() && node.equals(Optional.of(seen.node().id())))
-                        .flatMap(seen -> seen.description().stream())
+        return node.equals(Optional.of(nodeId))
+                ? hostHealth.get().bucket()
+                : peerMonitor.all().stream()
+                        .filter(peer ->
+                                peer.reachable() && node.equals(Optional.of(peer.node().id())))
+                        .flatMap(peer -> peer.description().stream())
                         .findFirst()
-                        .flatMap(said -> said.machine().bucket());
+                        .flatMap(description -> description.machine().bucket());
     }
 
     /** Adds facts about each node's reachability, disks, clock and certificates. */
-    private void machines(List<Fact> facts, ClusterState state) {
-        HostHealthReport own = machine.get();
-        Map<String, Long> ahead = new TreeMap<>(Map.of(self, 0L));
+    private void addNodeFacts(List<Fact> facts, ClusterState state) {
+        HostHealthReport own = hostHealth.get();
+        Map<String, Long> ahead = new TreeMap<>(Map.of(nodeId, 0L));
         Map<String, HostHealthReport.ExpiringCertificate> certificates = new TreeMap<>();
-        List<SpaceHealthChecks.HeavySender> senders = senders(own, state);
-        List<Fact> disks = new ArrayList<>(SpaceHealthChecks.disks(self, own, senders));
-        mbr.get().node(self).ifPresent(node -> facts.add(bucket(node, own, state, senders)));
-        own.floods().forEach(f -> facts.add(flooded(self, f, state)));
-        own.mute().forEach(m -> facts.add(new Fact.UnsentAlert(self, m)));
+        List<SpaceHealthChecks.HeavySender> senders = heavySenders(own, state);
+        List<Fact> disks = new ArrayList<>(SpaceHealthChecks.disks(nodeId, own, senders));
+        mbr.get().node(nodeId).ifPresent(node -> facts.add(bucketFact(node, own, state, senders)));
+        own.floods().forEach(f -> facts.add(floodFact(nodeId, f, state)));
+        own.mute().forEach(m -> facts.add(new Fact.UnsentAlert(nodeId, m)));
         own.certificates().forEach(c -> certificates.put(c.name(), c));
-        for (PeerMonitor.PeerStatus seen : watch.all()) {
-            String node = seen.node().id();
-            if (!seen.reachable()) {
+        for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
+            String node = peer.node().id();
+            if (!peer.reachable()) {
                 Site where = mbr.get().siteOf(node).orElse(site);
                 if (!state.isAbandoned(where)) {
-                    facts.add(new Fact.UnreachableNode(node, where, seen.atMicros()));
+                    facts.add(new Fact.UnreachableNode(node, where, peer.lastSeenMicros()));
                 }
                 continue;
             }
             HostHealthReport theirs =
-                    seen.description().map(NodeDescription::machine).orElse(HostHealthReport.NONE);
+                    peer.description().map(NodeDescription::machine).orElse(HostHealthReport.NONE);
             disks.addAll(SpaceHealthChecks.disks(node, theirs, senders));
-            facts.add(bucket(seen.node(), theirs, state, senders));
-            theirs.floods().forEach(f -> facts.add(flooded(node, f, state)));
+            facts.add(bucketFact(peer.node(), theirs, state, senders));
+            theirs.floods().forEach(f -> facts.add(floodFact(node, f, state)));
             theirs.mute().forEach(m -> facts.add(new Fact.UnsentAlert(node, m)));
             theirs.certificates().forEach(c -> certificates.putIfAbsent(c.name(), c));
             if (theirs.clockMicros() != 0) {
-                ahead.put(node, seen.aheadMicros());
+                ahead.put(node, peer.clockOffsetMicros());
             }
         }
         facts.addAll(disks);

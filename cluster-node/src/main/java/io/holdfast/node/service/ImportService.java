@@ -28,26 +28,26 @@ import java.util.function.Supplier;
 
 /** Opens imports as backup jobs whose order goes to the caller instead of an agent. Thread-safe. */
 final class ImportService implements ImportApi {
-    private static final Duration REPLACEMENT = Duration.ofSeconds(15);
+    private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(15);
 
     private final Supplier<StateQueries> state;
     private final LeaderRouter router;
-    private final JobService work;
-    private final JobRunner jobs;
+    private final JobService jobService;
+    private final JobRunner jobRunner;
     private final CertificateManager certificates;
     private final InstantSource clock;
 
     ImportService(
             Supplier<StateQueries> state,
             LeaderRouter router,
-            JobService work,
-            JobRunner jobs,
+            JobService jobService,
+            JobRunner jobRunner,
             CertificateManager certificates,
             InstantSource clock) {
         this.state = state;
         this.router = router;
-        this.work = work;
-        this.jobs = jobs;
+        this.jobService = jobService;
+        this.jobRunner = jobRunner;
         this.certificates = certificates;
         this.clock = clock;
     }
@@ -59,36 +59,38 @@ final class ImportService implements ImportApi {
 
     /** One at a time, so that two commands cannot import the same backup. */
     private synchronized ImportJob start(ImportRequest request) {
-        StateQueries lookup = state.get();
-        StateQueries.Client client = lookup.client(request.client());
-        JobService.requireNotSuspended(lookup, client);
-        UUID id = work.newId();
-        Job job = ImportPlanner.job(lookup, client, request, id, clock.millis() * 1000);
-        JobPlanner.requirePossible(lookup, client, job);
-        work.requireGreenIsPossible(lookup, client);
+        StateQueries queries = state.get();
+        StateQueries.Client client = queries.client(request.client());
+        JobService.requireNotSuspended(queries, client);
+        UUID id = jobService.newId();
+        Job job = ImportPlanner.createJob(queries, client, request, id, clock.millis() * 1000);
+        JobPlanner.requireRunnable(queries, client, job);
+        jobService.requireProtectionPossible(queries, client);
         String chain =
                 certificates.certifyImport(client.id(), EcKeys.publicKey(request.publicKey()));
-        replaceEarlier(client.id(), request.origin());
-        work.open(new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT));
+        cancelEarlierImport(client.id(), request.origin());
+        jobService.open(new StateCommand.JobOpened(job, "backup", client.id(), JobRecord.IMPORT));
         try {
             StateQueries now = state.get();
             return new ImportJob(
                     id,
                     Base64.getEncoder()
                             .encodeToString(
-                                    jobs.orderOf(now, JobService.record(now, id)).toByteArray()),
+                                    jobRunner
+                                            .orderOf(now, JobService.requireJob(now, id))
+                                            .toByteArray()),
                     chain);
         } catch (RemoteException | ApiException e) {
-            jobs.imports().cancel(id, ErrorText.of(e));
+            jobRunner.importTracker().cancel(id, ErrorText.of(e));
             throw e instanceof ApiException refusal
                     ? refusal
-                    : PieceService.unavailable("The import did not begin", (RemoteException) e);
+                    : PieceService.toApiException("The import did not begin", (RemoteException) e);
         }
     }
 
     /** Cancels the job that an interrupted import left open. Refuses the new import if that job turns out to be complete. */
-    private void replaceEarlier(UUID client, String origin) {
-        long end = System.nanoTime() + REPLACEMENT.toNanos();
+    private void cancelEarlierImport(UUID client, String origin) {
+        long end = System.nanoTime() + CANCEL_TIMEOUT.toNanos();
         while (true) {
             JobRecord earlier =
                     state.get().state().jobsOf(client).stream()
@@ -112,19 +114,21 @@ final class ImportService implements ImportApi {
                         "Job " + earlier.id() + " has just imported this backup, or is about to",
                         "Run the import again for the rest");
             }
-            jobs.imports().cancel(earlier.id(), "Replaced by a later import of the same backup");
+            jobRunner
+                    .importTracker()
+                    .cancel(earlier.id(), "Replaced by a later import of the same backup");
             Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(100));
         }
     }
 
     @Override
     public JobView reportImport(ImportReport report) {
-        return router.write(leader -> leader.reportImport(report), () -> take(report));
+        return router.write(leader -> leader.reportImport(report), () -> applyReport(report));
     }
 
-    private JobView take(ImportReport report) {
-        StateQueries lookup = state.get();
-        JobRecord job = JobService.record(lookup, report.job());
+    private JobView applyReport(ImportReport report) {
+        StateQueries queries = state.get();
+        JobRecord job = JobService.requireJob(queries, report.job());
         if (!job.isImport()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -132,19 +136,19 @@ final class ImportService implements ImportApi {
                     "Name the job that the import opened");
         }
         for (String text : job.state() == JobState.OPEN ? report.events() : List.<String>of()) {
-            JobEvent event = event(text);
+            JobEvent event = parseEvent(text);
             if (event.getOutcome().getImportedCount() > 0) {
                 var _ =
                         ImportPlanner.withSources(
-                                lookup.client(job.client().toString()).view(),
+                                queries.client(job.client().toString()).view(),
                                 event.getOutcome().getImportedList());
             }
-            jobs.imports().report(job.id(), event);
+            jobRunner.importTracker().report(job.id(), event);
         }
-        return work.job(job.id());
+        return jobService.job(job.id());
     }
 
-    private static JobEvent event(String base64) {
+    private static JobEvent parseEvent(String base64) {
         try {
             JobEvent event = JobEvent.parseFrom(Base64.getDecoder().decode(base64));
             if (event.getOutcome().getState() == Outcome.State.CHECKPOINTED) {

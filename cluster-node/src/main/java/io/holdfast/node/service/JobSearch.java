@@ -20,39 +20,39 @@ import org.jspecify.annotations.Nullable;
 
 /** Searches the jobs in the local cluster state; only their progress is fetched from the leader. Thread-safe. */
 public final class JobSearch implements JobSearchApi {
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final NodeApiService node;
-    private final JobProgressTracker journal;
-    private final DrProtectionRecorder marker;
+    private final JobProgressTracker progressTracker;
+    private final DrProtectionRecorder protectionRecorder;
     private final InstantSource clock;
 
     public JobSearch(
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             NodeApiService node,
-            JobProgressTracker journal,
-            DrProtectionRecorder marker,
+            JobProgressTracker progressTracker,
+            DrProtectionRecorder protectionRecorder,
             InstantSource clock) {
-        this.record = record;
+        this.clusterState = clusterState;
         this.node = node;
-        this.journal = journal;
-        this.marker = marker;
+        this.progressTracker = progressTracker;
+        this.protectionRecorder = protectionRecorder;
         this.clock = clock;
     }
 
     @Override
     public Found searchJobs(Search search) {
-        ClusterState state = record.get();
-        var _ = StateQueries.in(state).mbr(); // throws until this node has the cluster state
-        return new JobQueries(state, marker.shown())
+        ClusterState state = clusterState.get();
+        var _ = StateQueries.of(state).mbr(); // throws until this node has the cluster state
+        return new JobQueries(state, protectionRecorder.shownProtectedFilter())
                 .search(
                         search,
                         client -> HistoryService.isVisible(state, client),
-                        () -> running(null),
+                        () -> progressByJob(null),
                         clock.millis() * 1000);
     }
 
     /** Returns the progress of the open jobs that have reported any. */
-    private Map<UUID, JobView.Progress> running(@Nullable String client) {
+    private Map<UUID, JobView.Progress> progressByJob(@Nullable String client) {
         return node.jobs(new Requests.JobFilter(client, JobView.State.OPEN, 20 * PAGE)).stream()
                 .filter(job -> !job.progress().phase().isEmpty())
                 .collect(Collectors.toMap(JobView::id, JobView::progress));
@@ -60,20 +60,20 @@ public final class JobSearch implements JobSearchApi {
 
     @Override
     public Course jobCourse(UUID id) {
-        return node.serving().read(leader -> leader.jobCourse(id), () -> course(id));
+        return node.router().read(leader -> leader.jobCourse(id), () -> course(id));
     }
 
     private Course course(UUID id) {
-        ClusterState state = record.get();
-        JobRecord job = JobService.record(StateQueries.in(state), id);
-        JobQueries rows = new JobQueries(state, marker.shown());
+        ClusterState state = clusterState.get();
+        JobRecord job = JobService.requireJob(StateQueries.of(state), id);
+        JobQueries rows = new JobQueries(state, protectionRecorder.shownProtectedFilter());
         return new Course(
                 rows.row(
                         job,
                         job.state() == JobState.OPEN
-                                ? running(job.client().toString()).get(id)
+                                ? progressByJob(job.client().toString()).get(id)
                                 : null),
-                rows.failures(job),
-                journal.samples(id));
+                rows.consecutiveFailures(job),
+                progressTracker.samples(id));
     }
 }

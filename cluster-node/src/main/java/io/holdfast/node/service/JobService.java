@@ -51,35 +51,35 @@ final class JobService {
     private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
 
     /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
-    private static final Duration AGENT_SETUP = Duration.ofMinutes(2);
+    private static final Duration AGENT_SETUP_GRACE = Duration.ofMinutes(2);
 
-    private final Supplier<StateQueries> lookup;
-    private final RaftClusterStateStore log;
-    private final JobRunner jobs;
-    private final JobProgressTracker journal;
-    private final DrProtectionRecorder marker;
-    private final WriteAckWaiter acks;
+    private final Supplier<StateQueries> queries;
+    private final RaftClusterStateStore stateStore;
+    private final JobRunner jobRunner;
+    private final JobProgressTracker progressTracker;
+    private final DrProtectionRecorder protectionRecorder;
+    private final WriteAckWaiter ackWaiter;
     private final PieceService pieces;
     private final InstantSource clock;
     private final RandomGenerator random;
 
     /** @param queries supplies the cluster state, and throws until this node has it */
     JobService(
-            Supplier<StateQueries> lookup,
-            RaftClusterStateStore log,
-            JobRunner jobs,
-            JobProgressTracker journal,
-            DrProtectionRecorder marker,
-            WriteAckWaiter acks,
+            Supplier<StateQueries> queries,
+            RaftClusterStateStore stateStore,
+            JobRunner jobRunner,
+            JobProgressTracker progressTracker,
+            DrProtectionRecorder protectionRecorder,
+            WriteAckWaiter ackWaiter,
             PieceService pieces,
             InstantSource clock,
             RandomGenerator random) {
-        this.lookup = lookup;
-        this.log = log;
-        this.jobs = jobs;
-        this.journal = journal;
-        this.marker = marker;
-        this.acks = acks;
+        this.queries = queries;
+        this.stateStore = stateStore;
+        this.jobRunner = jobRunner;
+        this.progressTracker = progressTracker;
+        this.protectionRecorder = protectionRecorder;
+        this.ackWaiter = ackWaiter;
         this.pieces = pieces;
         this.clock = clock;
         this.random = random;
@@ -90,7 +90,7 @@ final class JobService {
     }
 
     /** Returns the operation id that the caller chose, or a new one. */
-    UUID id(@Nullable UUID operation) {
+    UUID operationId(@Nullable UUID operation) {
         if (operation != null && operation.version() != 7) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -105,9 +105,9 @@ final class JobService {
      *
      * @param scheduled whether to record a FAILED job if the ack policy refuses the backup
      */
-    JobView backup(Requests.Backup request, boolean scheduled) {
-        StateQueries lookup = this.lookup.get();
-        Client client = lookup.client(request.client());
+    JobView startBackup(Requests.Backup request, boolean scheduled) {
+        StateQueries queries = this.queries.get();
+        Client client = queries.client(request.client());
         if (client.view().retired()) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -116,7 +116,7 @@ final class JobService {
                             + client.view().name()
                             + " --undo");
         }
-        requireNotSuspended(lookup, client);
+        requireNotSuspended(queries, client);
         String level = request.level();
         if (!level.equals("full") && !level.equals("incremental")) {
             throw new ApiException(
@@ -124,55 +124,55 @@ final class JobService {
                     "Not a level: '" + level + "'",
                     "Use full or incremental");
         }
-        UUID id = id(request.operation());
-        UUID piece = JobPlanner.pieceFor(id);
+        UUID id = operationId(request.operation());
+        UUID piece = JobPlanner.pieceIdFor(id);
         if (request.source() != null && Source.isNamed(request.source())) {
             ClientResource.requireNamed(request.source(), true);
         }
         Job job =
                 request.source() == null
-                        ? JobPlanner.backup(lookup, client, id, piece)
-                        : JobPlanner.backup(lookup, client, request.source(), id, piece);
+                        ? JobPlanner.backup(queries, client, id, piece)
+                        : JobPlanner.backup(queries, client, request.source(), id, piece);
         if (request.snapshot()) {
             job = JobPlanner.fromSnapshot(job);
         }
-        JobPlanner.requirePossible(lookup, client, job);
+        JobPlanner.requireRunnable(queries, client, job);
         if (request.output() != null) {
-            OutputIdentifierCheck.require(lookup, client, job, Identifier.parse(request.output()));
+            OutputIdentifierCheck.check(queries, client, job, Identifier.parse(request.output()));
         }
         job =
                 ExpiryLockPlanner.withLock(
-                        lookup,
+                        queries,
                         client,
                         job,
                         clock.instant(),
-                        filter -> pieces.known(lookup, filter));
+                        filter -> pieces.availableRows(queries, filter));
         StateCommand.JobOpened opened =
                 new StateCommand.JobOpened(job, "backup", client.id(), level);
         try {
-            requireGreenIsPossible(lookup, client);
+            requireProtectionPossible(queries, client);
         } catch (ApiException refused) {
             if (scheduled) {
-                log.submit(opened, id);
-                log.submit(failed(id, refused));
+                stateStore.submit(opened, id);
+                stateStore.submit(failed(id, refused));
             }
             throw refused;
         }
         open(opened);
         boolean justAdded =
                 BackupFreshness.addedMicros(client.id())
-                        > clock.instant().minus(AGENT_SETUP).toEpochMilli() * 1000;
-        if (!scheduled && !justAdded && lookup.state().backedMicros(client.id()).isEmpty()) {
-            jobs.failFast(id);
+                        > clock.instant().minus(AGENT_SETUP_GRACE).toEpochMilli() * 1000;
+        if (!scheduled && !justAdded && queries.state().backedMicros(client.id()).isEmpty()) {
+            jobRunner.failFast(id);
         }
         return job(id);
     }
 
     /** Under ack policy {@code protection}, refuses a backup that cannot currently reach the level that its policy requires. */
-    public void requireGreenIsPossible(StateQueries lookup, Client client) {
-        PolicyResource.GreenAt green = ApiViewFactory.greenAt(lookup, client.id());
+    public void requireProtectionPossible(StateQueries queries, Client client) {
+        PolicyResource.GreenAt green = ApiViewFactory.requiredLevel(queries, client.id());
         if (green != PolicyResource.GreenAt.LOCAL) {
-            acks.require(
+            ackWaiter.checkAckPolicy(
                     "the backup of "
                             + client.view().name()
                             + ", whose policy is green at "
@@ -191,8 +191,8 @@ final class JobService {
                 Optional.empty());
     }
 
-    static void requireNotSuspended(StateQueries lookup, Client client) {
-        lookup.suspension(client, lookup.state().epoch().site())
+    static void requireNotSuspended(StateQueries queries, Client client) {
+        queries.suspensionReason(client, queries.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
@@ -200,25 +200,25 @@ final class JobService {
                             "Wait for failback, or give it a stand-in: holdfast client enrol "
                                     + client.view().name()
                                     + " --dr-address HOST",
-                            lookup.state().epoch().toString(),
+                            queries.state().epoch().toString(),
                             "DR",
                             null);
                 });
     }
 
     void open(StateCommand.JobOpened opened) {
-        log.submit(opened, opened.job().id());
-        jobs.follow(opened.job().id());
-        if (lookup.get().client(opened.client()).filter(c -> c.view().roaming()).isPresent()) {
-            jobs.failFast(opened.job().id());
+        stateStore.submit(opened, opened.job().id());
+        jobRunner.follow(opened.job().id());
+        if (queries.get().client(opened.client()).filter(c -> c.view().roaming()).isPresent()) {
+            jobRunner.failFast(opened.job().id());
         }
     }
 
-    JobView restore(Requests.Restore request) {
-        StateQueries lookup = this.lookup.get();
-        Client target = lookup.client(request.targetClient());
-        requireNotSuspended(lookup, target);
-        CatalogRow row = pieces.row(lookup, request.piece());
+    JobView startRestore(Requests.Restore request) {
+        StateQueries queries = this.queries.get();
+        Client target = queries.client(request.targetClient());
+        requireNotSuspended(queries, target);
+        CatalogRow row = pieces.catalogRow(queries, request.piece());
         if (!request.targetPath().startsWith("/") && !Source.isNamed(request.targetPath())) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -231,11 +231,11 @@ final class JobService {
                     "A path to include is empty; nothing was restored",
                     "Name one, or none for everything. Is a variable in your script unset?");
         }
-        UUID id = id(request.operation());
+        UUID id = operationId(request.operation());
         boolean ofOwner = Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();
         String grant =
                 ofOwner && !row.record().client().equals(target.id())
-                        ? pieces.lend(lookup, row, target)
+                        ? pieces.requestGrant(queries, row, target)
                         : request.grant();
         Job job =
                 JobPlanner.restore(
@@ -244,34 +244,37 @@ final class JobService {
                         request.targetPath(),
                         request.from(),
                         request.include(),
-                        overwrite(request.overwrite()),
+                        parseOverwrite(request.overwrite()),
                         request.dryRun(),
                         request.numericOwners(),
                         grant,
                         id);
         job.pairs()
                 .forEach(pair -> {
-                    lookup.physicalToRead(pair.input(), row.piece());
-                    lookup.physical(pair.output());
+                    queries.toPhysicalForRead(pair.input(), row.piece());
+                    queries.toPhysical(pair.output());
                 });
         JobPlanner.requireReadable(row.record(), target, grant);
         job =
-                InPlaceRestores.withConfirmed(
-                        lookup.state(),
+                InPlaceRestores.withConfirmedSources(
+                        queries.state(),
                         target,
                         job,
                         row.record(),
-                        () -> pieces.history(lookup, target.id()));
+                        () -> pieces.history(queries, target.id()));
         open(
                 new StateCommand.JobOpened(
-                        ofOwner ? OwnerRestoreParams.marked(lookup.state(), job, target.id()) : job,
+                        ofOwner
+                                ? OwnerRestoreParams.withCopyParams(
+                                        queries.state(), job, target.id())
+                                : job,
                         "restore",
                         target.id(),
                         ""));
         return job(id);
     }
 
-    private static Overwrite overwrite(@Nullable String word) {
+    private static Overwrite parseOverwrite(@Nullable String word) {
         try {
             return switch (word) {
                 case null -> Overwrite.REFUSE;
@@ -289,50 +292,52 @@ final class JobService {
 
     /** Returns the matching jobs, newest first. */
     List<JobView> jobs(Requests.JobFilter filter) {
-        StateQueries lookup = this.lookup.get();
-        ClusterState state = lookup.state();
+        StateQueries queries = this.queries.get();
+        ClusterState state = queries.state();
         List<JobRecord> jobs =
                 filter.client() != null
-                        ? state.jobsOf(lookup.client(filter.client()).id())
+                        ? state.jobsOf(queries.client(filter.client()).id())
                         : filter.state() == JobView.State.OPEN ? state.openJobs() : state.jobs();
         return jobs.stream()
                 .filter(j ->
-                        filter.state() == null || JobRunner.stateOf(j.state()) == filter.state())
+                        filter.state() == null
+                                || JobRunner.toViewState(j.state()) == filter.state())
                 .sorted(
                         Comparator.comparingLong(JobRecord::openedMicros)
                                 .thenComparing(JobRecord::id)
                                 .reversed())
                 .limit(Math.max(1, filter.limit()))
-                .map(j -> view(lookup, j, false))
+                .map(j -> view(queries, j, false))
                 .toList();
     }
 
-    private JobView view(StateQueries lookup, JobRecord job, boolean withLog) {
-        boolean shown = marker.isShown(job);
-        boolean recorded = shown || log.acknowledged().isRecorded(job, log::appliedIndex);
+    private JobView view(StateQueries queries, JobRecord job, boolean withLog) {
+        boolean shown = protectionRecorder.isShownProtected(job);
+        boolean recorded =
+                shown || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
         return ApiViewFactory.job(
-                lookup,
+                queries,
                 job,
-                withLog ? journal.view(job.id()) : journal.brief(job.id()),
+                withLog ? progressTracker.view(job.id()) : progressTracker.viewFromMemory(job.id()),
                 shown,
                 ApiViewFactory.safety(
-                        lookup,
+                        queries,
                         job,
                         shown,
                         recorded,
-                        acks.isAway(),
-                        recorded ? null : acks.atRisk()),
+                        ackWaiter.isOtherSiteAway(),
+                        recorded ? null : ackWaiter.atRisk()),
                 withLog,
                 ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
     }
 
     JobView job(UUID id) {
-        StateQueries record = lookup.get();
-        return view(record, record(record, id), true);
+        StateQueries current = queries.get();
+        return view(current, requireJob(current, id), true);
     }
 
-    static JobRecord record(StateQueries lookup, UUID id) {
-        return lookup.state()
+    static JobRecord requireJob(StateQueries queries, UUID id) {
+        return queries.state()
                 .job(id)
                 .orElseThrow(() ->
                         new ApiException(
@@ -343,10 +348,10 @@ final class JobService {
 
     /** Cancels a job, even if its agent does not respond. */
     JobView cancel(UUID id) {
-        JobRecord job = record(lookup.get(), id);
+        JobRecord job = requireJob(queries.get(), id);
         if (job.state() == JobState.OPEN) {
             try {
-                jobs.cancel(job);
+                jobRunner.cancel(job);
             } catch (RemoteException e) {
                 LOG.warn(
                         "Job {} was cancelled, but its agent does not answer: {}",

@@ -49,11 +49,11 @@ import java.util.function.Predicate;
  * Thread-safe.
  */
 public final class JoinAdmissionService implements JoinHandler {
-    private static final int DIAL_MILLIS = 4_000;
-    private static final String NEXT = "Ask an operator for a new join command";
+    private static final int CONNECT_TIMEOUT_MILLIS = 4_000;
+    private static final String NEW_TOKEN_HINT = "Ask an operator for a new join command";
 
     /** The usual cause is a join command that was run twice. */
-    private static final String USED =
+    private static final String USED_TOKEN_HINT =
             "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
 
     /** This node's access to the cluster state. */
@@ -62,7 +62,7 @@ public final class JoinAdmissionService implements JoinHandler {
         ClusterState state();
 
         /** Whether this node leads the active site. */
-        boolean serves();
+        boolean isActiveLeader();
 
         /** Writes the commands in order, and waits for the other site if it is reachable. */
         void write(List<StateCommand> commands);
@@ -73,24 +73,24 @@ public final class JoinAdmissionService implements JoinHandler {
 
     private final Self self;
     private final TlsMaterial tls;
-    private final Store book;
+    private final Store store;
     private final Function<CertificateApi.AgentToCertify, String> certifier;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
     private final Predicate<UUID> isConnected;
-    private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> invitationsInUse = ConcurrentHashMap.newKeySet();
 
     JoinAdmissionService(
             Self self,
             TlsMaterial tls,
-            Store book,
+            Store store,
             Function<CertificateApi.AgentToCertify, String> certifier,
             Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
             InstantSource clock) {
         this.self = self;
         this.tls = tls;
-        this.book = book;
+        this.store = store;
         this.certifier = certifier;
         this.isConnected = isConnected;
         this.alarms = alarms;
@@ -108,22 +108,22 @@ public final class JoinAdmissionService implements JoinHandler {
         return new JoinAdmissionService(
                 new Self(config.node(), config.site(), config.identity()),
                 tls,
-                node.serving().book(),
+                node.router().invitationStore(),
                 node::certifyAgent,
                 isConnected,
                 alarms,
                 clock);
     }
 
-    private Optional<VersionedResource> stored(UUID id) {
-        return book.state()
+    private Optional<VersionedResource> findInvitation(UUID id) {
+        return store.state()
                 .resource(id)
                 .filter(r -> r.resource().type() == Resource.Type.INVITATION);
     }
 
     @Override
     public Optional<String> script(UUID invitation) {
-        return stored(invitation)
+        return findInvitation(invitation)
                 .map(r -> Invitation.of(r.resource()))
                 .filter(i -> i.ended(clock.instant(), tls.revocations()).isEmpty())
                 .map(i -> i.field(Invitation.SCRIPT))
@@ -131,28 +131,31 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     /** Verifies the token and runs {@code work}, for one request per invitation at a time. */
-    private Json proved(JoinRequest request, BiFunction<Invitation, Long, Json> work) {
-        if (!book.serves() || !tls.revocations().isCurrent()) {
-            throw later("This node does not lead an active site");
+    private Json withVerifiedToken(JoinRequest request, BiFunction<Invitation, Long, Json> work) {
+        if (!store.isActiveLeader() || !tls.revocations().isCurrent()) {
+            throw unavailable("This node does not lead an active site");
         }
         VersionedResource stored =
-                stored(request.invitation())
+                findInvitation(request.invitation())
                         .filter(r -> Invitation.of(r.resource()).isProvedBy(request.proof()))
                         .orElseThrow(() ->
-                                refused("it was used, withdrawn or replaced, or is invalid", USED));
-        if (!busy.add(request.invitation())) {
-            throw later("This token is being used right now");
+                                refused(
+                                        "it was used, withdrawn or replaced, or is invalid",
+                                        USED_TOKEN_HINT));
+        if (!invitationsInUse.add(request.invitation())) {
+            throw unavailable("This token is being used right now");
         }
         try {
             return work.apply(Invitation.of(stored.resource()), stored.version());
         } finally {
-            busy.remove(request.invitation());
+            invitationsInUse.remove(request.invitation());
         }
     }
 
     @Override
     public Json claim(JoinRequest request, String from) {
-        return proved(request, (invitation, version) -> claim(request, from, invitation, version));
+        return withVerifiedToken(
+                request, (invitation, version) -> claim(request, from, invitation, version));
     }
 
     private Json claim(JoinRequest request, String from, Invitation invitation, long version) {
@@ -183,7 +186,7 @@ public final class JoinAdmissionService implements JoinHandler {
         Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PARCEL));
         if (isAgent(invitation)) {
             VersionedResource client = client(invitation);
-            recording(invitation, client, request.key()).ifPresent(writes::add);
+            recordKeyCommand(invitation, client, request.key()).ifPresent(writes::add);
             write(writes);
             return answer.put(
                             "chain",
@@ -197,7 +200,7 @@ public final class JoinAdmissionService implements JoinHandler {
             throw refused("its invitation was made without the passphrase");
         }
         if (invitation.subject().startsWith(PeerIdentity.NODE + "/")) {
-            forNode(id(invitation), answer);
+            addNodeSecrets(subjectId(invitation), answer);
         }
         write(writes);
         return answer.build();
@@ -207,7 +210,7 @@ public final class JoinAdmissionService implements JoinHandler {
     private void write(List<StateCommand> commands) {
         try {
             if (!commands.isEmpty()) {
-                book.write(commands);
+                store.write(commands);
             }
         } catch (ApiException e) {
             throw new ApiException(
@@ -219,19 +222,19 @@ public final class JoinAdmissionService implements JoinHandler {
         return invitation.subject().startsWith(PeerIdentity.AGENT + "/");
     }
 
-    private static String id(Invitation invitation) {
+    private static String subjectId(Invitation invitation) {
         return invitation.subject().substring(invitation.subject().indexOf('/') + 1);
     }
 
     private VersionedResource client(Invitation invitation) {
-        return book.state()
-                .resource(Json.of(id(invitation)).view().uuid())
+        return store.state()
+                .resource(Json.of(subjectId(invitation)).view().uuid())
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
                 .orElseThrow(() -> refused("its client was removed"));
     }
 
     /** Returns the command that records the agent's key, or empty if it is already recorded. */
-    private static Optional<StateCommand> recording(
+    private static Optional<StateCommand> recordKeyCommand(
             Invitation invitation, VersionedResource client, PublicKey key) {
         Site site = Site.ofWord(invitation.field(Invitation.SITE));
         AgentPublicKey wanted = new AgentPublicKey(invitation.since(), key);
@@ -249,9 +252,9 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     /** Adds the current MBR and its key, which only nodes receive. */
-    private void forNode(String node, Json.Builder answer) {
+    private void addNodeSecrets(String node, Json.Builder answer) {
         Mbr mbr =
-                book.state()
+                store.state()
                         .mbr()
                         .filter(m -> m.node(node).isPresent())
                         .orElseThrow(
@@ -267,37 +270,39 @@ public final class JoinAdmissionService implements JoinHandler {
                                     ClusterFolderLayout.readPublicKey(
                                             self.identity().resolve("cluster-pub.pem"))));
         } catch (IOException e) {
-            throw later("Node " + self.node() + " cannot read the MBR's key: " + e.getMessage());
+            throw unavailable(
+                    "Node " + self.node() + " cannot read the MBR's key: " + e.getMessage());
         }
     }
 
     @Override
     public Json done(JoinRequest request) {
-        return proved(
+        return withVerifiedToken(
                 request,
                 (invitation, version) -> {
                     if (!invitation.field(Invitation.CLAIM).equals(request.claim())) {
                         throw refused("this machine has not taken it");
                     }
                     write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
-                    return Json.object().put("problem", unreached(invitation)).build();
+                    return Json.object().put("problem", connectivityProblem(invitation)).build();
                 });
     }
 
     /** Connects to a new agent of this site, to report a firewall problem while the installer is still present. */
-    private Optional<String> unreached(Invitation invitation) {
+    private Optional<String> connectivityProblem(Invitation invitation) {
         if (!isAgent(invitation) || !invitation.field(Invitation.SITE).equals(self.site().word())) {
             return Optional.empty();
         }
         ClientResource client = ClientResource.of(client(invitation).resource());
         boolean standIn = self.site() == Site.DR;
         if (client.roaming() && !standIn) {
-            return unconnected(client(invitation).resource().id());
+            return dialInProblem(client(invitation).resource().id());
         }
         Endpoint address = standIn ? client.drAddress().orElse(client.address()) : client.address();
         try (Socket socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(address.host(), address.requirePort()), DIAL_MILLIS);
+                    new InetSocketAddress(address.host(), address.requirePort()),
+                    CONNECT_TIMEOUT_MILLIS);
             return Optional.empty();
         } catch (IOException e) {
             return Optional.of(
@@ -318,12 +323,13 @@ public final class JoinAdmissionService implements JoinHandler {
         }
     }
 
-    private Optional<String> unconnected(UUID roaming) {
+    private Optional<String> dialInProblem(UUID roaming) {
         long began = System.nanoTime();
         while (!isConnected.test(roaming)) {
-            if (System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(2 * DIAL_MILLIS)) {
+            if (System.nanoTime() - began
+                    > TimeUnit.MILLISECONDS.toNanos(2 * CONNECT_TIMEOUT_MILLIS)) {
                 Endpoint rest =
-                        book.state()
+                        store.state()
                                 .mbr()
                                 .flatMap(mbr -> mbr.node(self.node()))
                                 .orElseThrow()
@@ -339,14 +345,14 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private static ApiException refused(String why) {
-        return refused(why, NEXT);
+        return refused(why, NEW_TOKEN_HINT);
     }
 
-    private static ApiException refused(String why, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused the token: " + why, next);
+    private static ApiException refused(String why, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused the token: " + why, hint);
     }
 
-    private static ApiException later(String why) {
+    private static ApiException unavailable(String why) {
         return new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
     }
 }

@@ -21,111 +21,115 @@ import java.util.function.Supplier;
 /** Routes a request to this node or the leader, and reports how safe a write is. Thread-safe. */
 public final class LeaderRouter {
     /** How long a write waits for a leader: enough for a lease to expire and an election to follow. */
-    private static final Duration ELECTION = Duration.ofSeconds(12);
+    private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(12);
 
-    private final WriteForwarder atLeader = new WriteForwarder(new Leadership(), ELECTION);
+    private final WriteForwarder forwarder = new WriteForwarder(new Leadership(), LEADER_TIMEOUT);
 
-    private final String self;
-    private final RaftClusterStateStore log;
-    private final SiteStateMachineDriver site;
-    private final WriteAckWaiter acks;
-    private final Function<Endpoint, NodeApi> nodes;
+    private final String nodeId;
+    private final RaftClusterStateStore stateStore;
+    private final SiteStateMachineDriver siteDriver;
+    private final WriteAckWaiter ackWaiter;
+    private final Function<Endpoint, NodeApi> restClients;
 
     LeaderRouter(
-            String self,
-            RaftClusterStateStore log,
-            SiteStateMachineDriver site,
-            WriteAckWaiter acks,
-            Function<Endpoint, NodeApi> nodes) {
-        this.self = self;
-        this.log = log;
-        this.site = site;
-        this.acks = acks;
-        this.nodes = nodes;
+            String nodeId,
+            RaftClusterStateStore stateStore,
+            SiteStateMachineDriver siteDriver,
+            WriteAckWaiter ackWaiter,
+            Function<Endpoint, NodeApi> restClients) {
+        this.nodeId = nodeId;
+        this.stateStore = stateStore;
+        this.siteDriver = siteDriver;
+        this.ackWaiter = ackWaiter;
+        this.restClients = restClients;
     }
 
     /** Whether the current request was forwarded by another node. */
-    public static boolean isSentOn() {
+    public static boolean isForwarded() {
         return Caller.current().map(Caller::forwardedBy).isPresent();
     }
 
     /** Wakes an idle node on a read, since a write may follow. */
     void wake() {
         if (!Glance.isCurrent()) {
-            site.tempo().stir();
+            siteDriver.idleBackoff().recordActivity();
         }
     }
 
     /** Returns the active site's leader, if it is another node and the request may be forwarded. */
     private Optional<NodeApi> leader() {
         wake();
-        if (site.serves() || isSentOn()) {
+        if (siteDriver.isServing() || isForwarded()) {
             return Optional.empty();
         }
-        return site.activeLeader()
-                .filter(id -> !id.equals(self))
-                .flatMap(id -> log.state().mbr().flatMap(mbr -> mbr.node(id)))
-                .map(node -> nodes.apply(Endpoint.of(node.host(), node.restPort())));
+        return siteDriver
+                .activeLeader()
+                .filter(id -> !id.equals(nodeId))
+                .flatMap(id -> stateStore.state().mbr().flatMap(mbr -> mbr.node(id)))
+                .map(node -> restClients.apply(Endpoint.of(node.host(), node.restPort())));
     }
 
     /** Runs a write at the leader of the active site, which may be this node. */
-    public <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
-        site.tempo().stir();
-        return atLeader.write(there, here);
+    public <T> T write(Function<NodeApi, T> remote, Supplier<T> local) {
+        siteDriver.idleBackoff().recordActivity();
+        return forwarder.write(remote, local);
     }
 
     /**
      * Writes at the leader under the cluster's ack policy, and returns the protection level. If the policy requires protection, a
      * write that cannot be PROTECTED now is refused.
      */
-    public <T> Saved<T> save(String what, Function<NodeApi, Saved<T>> there, Supplier<T> here) {
+    public <T> Saved<T> save(
+            String description, Function<NodeApi, Saved<T>> remote, Supplier<T> local) {
         return write(
-                there,
+                remote,
                 () -> {
-                    acks.require(what);
-                    return saved(true, log.noting(here));
+                    ackWaiter.checkAckPolicy(description);
+                    return awaitAck(true, stateStore.trackWritesOf(local));
                 });
     }
 
     /** Like {@code save}, but bypasses the ack policy; for handling the loss of a site or store. */
-    public <T> Saved<T> saveAnyway(Function<NodeApi, Saved<T>> there, Supplier<T> here) {
-        return write(there, () -> saved(false, log.noting(here)));
+    public <T> Saved<T> saveBypassingPolicy(Function<NodeApi, Saved<T>> remote, Supplier<T> local) {
+        return write(remote, () -> awaitAck(false, stateStore.trackWritesOf(local)));
     }
 
-    <T> Saved<T> saved(boolean binds, RaftClusterStateStore.WriteResult<T> did) {
-        return acks.saved(did.lineage(), did.index(), binds, did.result());
+    <T> Saved<T> awaitAck(boolean policyApplies, RaftClusterStateStore.WriteResult<T> write) {
+        return ackWaiter.awaitAck(write.lineage(), write.index(), policyApplies, write.result());
     }
 
     /** Writes locally, in order, bypassing the ack policy, and returns the protection level. */
-    public Saved<?> written(List<StateCommand> commands) {
-        return saved(false, log.noting(() -> commands.stream().map(log::submit).toList()));
+    public Saved<?> writeLocally(List<StateCommand> commands) {
+        return awaitAck(
+                false,
+                stateStore.trackWritesOf(() -> commands.stream().map(stateStore::submit).toList()));
     }
 
     /** The store for invitations. Bypasses the ack policy, since a node may be joining to satisfy it again. */
-    JoinAdmissionService.Store book() {
+    JoinAdmissionService.Store invitationStore() {
         return new JoinAdmissionService.Store() {
             @Override
             public ClusterState state() {
-                return log.state();
+                return stateStore.state();
             }
 
             @Override
-            public boolean serves() {
-                return site.serves();
+            public boolean isActiveLeader() {
+                return siteDriver.isServing();
             }
 
             @Override
             public void write(List<StateCommand> commands) {
-                site.tempo().stir();
-                var _ = written(commands);
+                siteDriver.idleBackoff().recordActivity();
+                var _ = writeLocally(commands);
             }
         };
     }
 
     private final class Leadership implements WriteForwarder.Leadership {
         @Override
-        public boolean serves() {
-            return site.serves();
+        public boolean isLeader() {
+            return siteDriver.isServing();
         }
 
         @Override
@@ -134,39 +138,39 @@ public final class LeaderRouter {
         }
 
         @Override
-        public boolean mayHaveOneSoon() {
-            return !isSentOn() && site.role().equals("ACTIVE");
+        public boolean expectsLeaderSoon() {
+            return !isForwarded() && siteDriver.role().equals("ACTIVE");
         }
 
         @Override
-        public ApiException cannotServe() {
+        public ApiException noLeaderError() {
             return LeaderRouter.this.cannotServe();
         }
     }
 
     private ApiException cannotServe() {
-        boolean active = site.role().equals("ACTIVE");
+        boolean active = siteDriver.role().equals("ACTIVE");
         return new ApiException(
                 active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
                 "Refused at node "
-                        + self
+                        + nodeId
                         + ": its site is "
-                        + site.role()
+                        + siteDriver.role()
                         + (active ? ", and no leader is known" : ""),
                 active
                         ? "Try again when a leader is elected; see: holdfast status"
-                        : "Send it to a node of site " + site.epoch().site().word(),
-                site.epoch().toString(),
-                site.role(),
+                        : "Send it to a node of site " + siteDriver.epoch().site().word(),
+                siteDriver.epoch().toString(),
+                siteDriver.role(),
                 null);
     }
 
     /** Reads from the leader, or locally if it is unreachable. */
-    public <T> T read(Function<NodeApi, T> there, Supplier<T> here) {
+    public <T> T read(Function<NodeApi, T> remote, Supplier<T> local) {
         Optional<NodeApi> leader = leader();
         if (leader.isPresent()) {
             try {
-                return there.apply(leader.get());
+                return remote.apply(leader.get());
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNAVAILABLE
                         && e.kind() != ApiException.Kind.UNKNOWN) {
@@ -175,24 +179,24 @@ public final class LeaderRouter {
             }
         }
         requireState();
-        return here.get();
+        return local.get();
     }
 
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
-    StateQueries lookup() {
+    StateQueries queries() {
         requireState();
-        return StateQueries.in(log.state());
+        return StateQueries.of(stateStore.state());
     }
 
     /** Without the state, every list would seem empty. */
     private void requireState() {
-        if (!log.state().isSeeded()) {
+        if (!stateStore.state().isSeeded()) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
-                    "Node " + self + " has not received the cluster state yet",
+                    "Node " + nodeId + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status",
-                    site.epoch().toString(),
-                    site.role(),
+                    siteDriver.epoch().toString(),
+                    siteDriver.role(),
                     null);
         }
     }

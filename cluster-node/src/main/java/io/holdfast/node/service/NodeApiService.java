@@ -89,86 +89,101 @@ public final class NodeApiService implements CoreApi {
     private static final Set<String> SANDBOX_ROLES =
             Set.of(NodeConfig.STORAGE, NodeConfig.CATALOG_SERVER);
 
-    private final String self;
-    private final RaftClusterStateStore log;
-    private final SiteStateMachineDriver site;
+    private final String nodeId;
+    private final RaftClusterStateStore stateStore;
+    private final SiteStateMachineDriver siteDriver;
     private final SurvivorMonitor survivors;
-    private final JobProgressTracker journal;
+    private final JobProgressTracker progressTracker;
     private final StatusService status;
     private final NodeMetrics metrics;
     private final RehearsalRunner rehearsals;
     private final StorageFailoverManager storages;
     private final StoreVerifyService verifications;
     private final GcCoordinator gc;
-    private final TopologyManager roster;
+    private final TopologyManager topology;
     private final AlertService alerts;
     private final CertificateManager certificates;
     private final ResourceService resources;
     private final PieceService pieces;
-    private final JobService work;
+    private final JobService jobService;
     private final ConfirmationService confirmations;
-    private final Function<Endpoint, NodeApi> nodes;
+    private final Function<Endpoint, NodeApi> restClients;
     private final LeaderRouter router;
-    private final List<Object> parts;
-    private final ForwardedSwitchovers movesSentOn = new ForwardedSwitchovers();
+    private final List<Object> subApis;
+    private final ForwardedSwitchovers forwardedSwitchovers = new ForwardedSwitchovers();
 
     public NodeApiService(
-            String self,
-            RaftClusterStateStore log,
-            SiteStateMachineDriver site,
+            String nodeId,
+            RaftClusterStateStore stateStore,
+            SiteStateMachineDriver siteDriver,
             SurvivorMonitor survivors,
             JobRunner jobs,
-            JobProgressTracker journal,
-            DrProtectionRecorder marker,
-            NodeRpcClients peers,
+            JobProgressTracker progressTracker,
+            DrProtectionRecorder protectionRecorder,
+            NodeRpcClients rpcClients,
             StatusService status,
             WriteAckWaiter acks,
             NodeMetrics metrics,
             RehearsalRunner rehearsals,
             GcCoordinator gc,
-            TopologyManager roster,
+            TopologyManager topology,
             AlertService alerts,
             CertificateManager certificates,
-            Function<Endpoint, NodeApi> nodes,
+            Function<Endpoint, NodeApi> restClients,
             InstantSource clock,
             RandomGenerator random,
-            UnaryOperator<ClientView> live) {
-        this.self = self;
-        this.log = log;
-        this.site = site;
+            UnaryOperator<ClientView> withLiveStatus) {
+        this.nodeId = nodeId;
+        this.stateStore = stateStore;
+        this.siteDriver = siteDriver;
         this.survivors = survivors;
-        this.journal = journal;
+        this.progressTracker = progressTracker;
         this.status = status;
-        this.router = new LeaderRouter(self, log, site, acks, nodes);
+        this.router = new LeaderRouter(nodeId, stateStore, siteDriver, acks, restClients);
         this.metrics = metrics;
         this.rehearsals = rehearsals;
-        this.storages = new StorageFailoverManager(log, peers);
-        this.verifications = new StoreVerifyService(log, peers);
+        this.storages = new StorageFailoverManager(stateStore, rpcClients);
+        this.verifications = new StoreVerifyService(stateStore, rpcClients);
         this.gc = gc;
-        this.roster = roster;
+        this.topology = topology;
         this.alerts = alerts;
         this.certificates = certificates;
-        this.pieces = new PieceService(router::lookup, peers, marker, status);
+        this.pieces = new PieceService(router::queries, rpcClients, protectionRecorder, status);
         this.resources =
-                new ResourceService(log, gc, pieces::need, certificates::isSigned, clock, live);
-        this.work =
+                new ResourceService(
+                        stateStore,
+                        gc,
+                        pieces::isNeededByBackups,
+                        certificates::isSigned,
+                        clock,
+                        withLiveStatus);
+        this.jobService =
                 new JobService(
-                        router::lookup, log, jobs, journal, marker, acks, pieces, clock, random);
-        this.confirmations = new ConfirmationService(log, clock);
-        this.nodes = nodes;
-        this.parts =
+                        router::queries,
+                        stateStore,
+                        jobs,
+                        progressTracker,
+                        protectionRecorder,
+                        acks,
+                        pieces,
+                        clock,
+                        random);
+        this.confirmations = new ConfirmationService(stateStore, clock);
+        this.restClients = restClients;
+        this.subApis =
                 List.of(
-                        new BrowseService(router::lookup, router, peers, pieces),
-                        new ImportService(router::lookup, router, work, jobs, certificates, clock));
+                        new BrowseService(router::queries, router, rpcClients, pieces),
+                        new ImportService(
+                                router::queries, router, jobService, jobs, certificates, clock));
     }
 
     /** Further parts of the API that build on this one's services. */
-    public List<Object> parts() {
-        return parts;
+    public List<Object> subApis() {
+        return subApis;
     }
 
     /** The request router, for the other parts of the API. */
-    public LeaderRouter serving() {
+    public LeaderRouter router() {
         return router;
     }
 
@@ -192,7 +207,7 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public List<AlertTried> testAlert(AlertTrial trial) {
-        return alerts.test(trial, this::api);
+        return alerts.sendTestAlert(trial, this::api);
     }
 
     // ---------------------------------------------------------------- resources
@@ -210,7 +225,7 @@ public final class NodeApiService implements CoreApi {
     @Override
     public Saved<ResourceView> putResource(ResourceView view) {
         if (view.type().equals(Resource.Type.INVITATION.word())) {
-            return router.saveAnyway(l -> l.putResource(view), () -> resources.put(view));
+            return router.saveBypassingPolicy(l -> l.putResource(view), () -> resources.put(view));
         }
         return router.save(
                 "the write of " + view.type() + " " + view.name(),
@@ -244,50 +259,55 @@ public final class NodeApiService implements CoreApi {
     @Override
     public JobView startBackup(Requests.Backup request) {
         return router.write(
-                leader -> leader.startBackup(request), () -> work.backup(request, false));
+                leader -> leader.startBackup(request),
+                () -> jobService.startBackup(request, false));
     }
 
     /** Starts a scheduled backup, and records a FAILED job if the ack policy refuses it. */
     public JobView startScheduled(Requests.Backup request) {
         return router.write(
-                leader -> leader.startBackup(request), () -> work.backup(request, true));
+                leader -> leader.startBackup(request), () -> jobService.startBackup(request, true));
     }
 
     /** Under ack policy {@code protection}, refuses a backup that cannot currently reach the level that its policy requires. */
-    public void requireGreenIsPossible(StateQueries lookup, Client client) {
-        work.requireGreenIsPossible(lookup, client);
+    public void requireProtectionPossible(StateQueries queries, Client client) {
+        jobService.requireProtectionPossible(queries, client);
     }
 
     @Override
     public JobView startRestore(Requests.Restore request) {
-        return router.write(leader -> leader.startRestore(request), () -> work.restore(request));
+        return router.write(
+                leader -> leader.startRestore(request), () -> jobService.startRestore(request));
     }
 
     @Override
     public List<JobView> jobs(Requests.JobFilter filter) {
-        return router.read(leader -> leader.jobs(filter), () -> work.jobs(filter));
+        return router.read(leader -> leader.jobs(filter), () -> jobService.jobs(filter));
     }
 
     @Override
     public JobView job(UUID id) {
-        return withLogsElsewhere(router.read(leader -> leader.job(id), () -> work.job(id)));
+        return withRemoteLogs(router.read(leader -> leader.job(id), () -> jobService.job(id)));
     }
 
     /** Adds other nodes' log lines for a job that this process did not follow to its end. */
-    private JobView withLogsElsewhere(JobView view) {
+    private JobView withRemoteLogs(JobView view) {
         boolean askedByNode = Caller.current().filter(Caller::isNode).isPresent();
-        if (view.state() == JobView.State.OPEN || journal.heardEnd(view.id()) || askedByNode) {
+        if (view.state() == JobView.State.OPEN
+                || progressTracker.hasOutcome(view.id())
+                || askedByNode) {
             return view;
         }
         List<JobView.LogLine> lines = view.log();
-        for (NodeAddress node : status.reachable()) {
+        for (NodeAddress node : status.reachableNodes()) {
             try {
                 lines =
-                        JobProgressTracker.join(
+                        JobProgressTracker.mergeLogs(
                                 lines,
-                                ScopedValue.where(Caller.CURRENT, new Caller("node", self, null))
+                                ScopedValue.where(Caller.CURRENT, new Caller("node", nodeId, null))
                                         .call(() ->
-                                                nodes.apply(
+                                                restClients
+                                                        .apply(
                                                                 Endpoint.of(
                                                                         node.host(),
                                                                         node.restPort()))
@@ -306,7 +326,7 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public JobView cancelJob(UUID id) {
-        return router.write(leader -> leader.cancelJob(id), () -> work.cancel(id));
+        return router.write(leader -> leader.cancelJob(id), () -> jobService.cancel(id));
     }
 
     // ---------------------------------------------------------------- pieces
@@ -341,23 +361,23 @@ public final class NodeApiService implements CoreApi {
     @Override
     public PreflightView failoverPreflight() {
         router.wake();
-        return survivors.preflight(site::preflight).alsoSeen(status.deadHere());
+        return survivors.preflight(siteDriver::preflight).alsoSeen(status.unreachableServices());
     }
 
     @Override
     public FailoverView failover(Requests.Failover request) {
-        return survivors.completed(site.failover(request));
+        return survivors.withSurvivors(siteDriver.failover(request));
     }
 
     @Override
     public Saved<String> changeSite(SiteChange request) {
-        return router.saveAnyway(
-                leader -> leader.changeSite(request), () -> roster.change(request));
+        return router.saveBypassingPolicy(
+                leader -> leader.changeSite(request), () -> topology.change(request));
     }
 
     @Override
     public LossLedgerView lossLedger() {
-        return ApiViewFactory.lossLedger(router.lookup().state(), site.lastContactMicros());
+        return ApiViewFactory.lossLedger(router.queries().state(), siteDriver.lastContactMicros());
     }
 
     @Override
@@ -371,16 +391,16 @@ public final class NodeApiService implements CoreApi {
                                 "This cluster has no witness: DR takes over only on command",
                                 "See: holdfast failover --help");
                     }
-                    return told(
+                    return applySetting(
                             new StateCommand.SetAutoFailover(
                                     request.on(),
-                                    requires(request.requires()),
+                                    parseRequirement(request.requires()),
                                     request.operator(),
                                     request.reason()));
                 });
     }
 
-    private static Optional<FailoverProfile.Requires> requires(@Nullable String word) {
+    private static Optional<FailoverProfile.Requires> parseRequirement(@Nullable String word) {
         try {
             return Optional.ofNullable(word).map(FailoverProfile.Requires::ofWord);
         } catch (FormatException e) {
@@ -392,8 +412,9 @@ public final class NodeApiService implements CoreApi {
     }
 
     /** Writes a command, bypassing the ack policy, and returns the status once it is acknowledged. */
-    private Saved<StatusView> told(StateCommand command) {
-        return router.saved(false, log.noting(() -> log.submit(command))).with(status.status());
+    private Saved<StatusView> applySetting(StateCommand command) {
+        return router.awaitAck(false, stateStore.trackWritesOf(() -> stateStore.submit(command)))
+                .with(status.status());
     }
 
     @Override
@@ -407,7 +428,7 @@ public final class NodeApiService implements CoreApi {
         return router.write(
                 leader -> leader.ackPolicy(request),
                 () ->
-                        told(
+                        applySetting(
                                 new StateCommand.SetAckPolicy(
                                         policy, request.operator(), request.reason())));
     }
@@ -416,11 +437,11 @@ public final class NodeApiService implements CoreApi {
     public SwitchoverView switchover(Requests.Switchover request) {
         return router.write(
                 leader ->
-                        movesSentOn.sendOn(
+                        forwardedSwitchovers.forward(
                                 request.operation(), leader, () -> leader.switchover(request)),
                 () -> {
-                    requireNew(request);
-                    return survivors.completed(site.switchover(request));
+                    requireNotReplayed(request);
+                    return survivors.withSurvivors(siteDriver.switchover(request));
                 });
     }
 
@@ -428,12 +449,12 @@ public final class NodeApiService implements CoreApi {
      * Rejects a replayed request, such as one that a node resends after failback. The operation is recorded in the cluster
      * state, because no leader outlasts a switchover.
      */
-    private void requireNew(Requests.Switchover request) {
+    private void requireNotReplayed(Requests.Switchover request) {
         UUID operation = request.operation();
-        if (operation == null || site.move(operation).isPresent()) {
+        if (operation == null || siteDriver.switchProgress(operation).isPresent()) {
             return;
         }
-        if (!log.isFirst(
+        if (!stateStore.recordIfFirst(
                 new StateCommand.AuditNote(
                         request.operator(), "asked for a switchover", operation.toString()),
                 operation)) {
@@ -446,13 +467,15 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public MoveView move(UUID operation) {
-        return (LeaderRouter.isSentOn() ? Optional.<MoveView>empty() : movesSentOn.look(operation))
-                .or(() -> site.move(operation))
+        return (LeaderRouter.isForwarded()
+                        ? Optional.<MoveView>empty()
+                        : forwardedSwitchovers.progress(operation))
+                .or(() -> siteDriver.switchProgress(operation))
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
                                 "Node "
-                                        + self
+                                        + nodeId
                                         + " was not asked for a failover or switchover "
                                         + operation,
                                 "See: holdfast status"));
@@ -466,15 +489,17 @@ public final class NodeApiService implements CoreApi {
     /** Runs the rehearsal here if this node can host the sandbox, otherwise on a node of the passive site. */
     @Override
     public RehearsalView rehearse(Requests.Rehearsal request) {
-        boolean sentOn = Caller.current().map(Caller::forwardedBy).isPresent();
-        if (rehearsals.isPossible() || sentOn) {
+        boolean forwarded = Caller.current().map(Caller::forwardedBy).isPresent();
+        if (rehearsals.canRehearse() || forwarded) {
             return rehearsals.run(
-                    work.id(request.operation()), request, report -> putResource(report).result());
+                    jobService.operationId(request.operation()),
+                    request,
+                    report -> putResource(report).result());
         }
-        Mbr mbr = router.lookup().mbr();
-        Site passive = site.epoch().site().peer();
+        Mbr mbr = router.queries().mbr();
+        Site passive = siteDriver.epoch().site().peer();
         NodeAddress node =
-                status.reachable().stream()
+                status.reachableNodes().stream()
                         .filter(n -> mbr.siteOf(n.id()).equals(Optional.of(passive)))
                         .filter(n -> n.roles().containsAll(SANDBOX_ROLES))
                         .findFirst()
@@ -489,10 +514,10 @@ public final class NodeApiService implements CoreApi {
                                         mbr.has(passive)
                                                 ? "Start it there; see: holdfast status"
                                                 : "First: holdfast site add dr --host HOST",
-                                        site.epoch().toString(),
-                                        site.role(),
+                                        siteDriver.epoch().toString(),
+                                        siteDriver.role(),
                                         null));
-        return nodes.apply(Endpoint.of(node.host(), node.restPort())).rehearse(request);
+        return restClients.apply(Endpoint.of(node.host(), node.restPort())).rehearse(request);
     }
 
     @Override
@@ -502,18 +527,19 @@ public final class NodeApiService implements CoreApi {
                 leader -> leader.reconcileApply(request),
                 () -> {
                     Optional<StateCommand> write =
-                            ReturnedChange.of(log.state(), request.item())
-                                    .write(request.oursVersion());
+                            ReturnedChange.of(stateStore.state(), request.item())
+                                    .toCommand(request.oursVersion());
                     if (write.isPresent()) {
                         resources.requireAllowed(write.get());
-                        log.submit(write.get());
-                        log.submit(
+                        stateStore.submit(write.get());
+                        stateStore.submit(
                                 new StateCommand.AuditNote(
                                         operator(request.operator()),
                                         "made a change of the returned site here too",
                                         request.item().toString()));
                     }
-                    return ReconcileReport.setting(ReturnedChange.of(log.state(), request.item()));
+                    return ReconcileReport.setting(
+                            ReturnedChange.of(stateStore.state(), request.item()));
                 });
     }
 
@@ -523,16 +549,16 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public Saved<ReconcileView> reconcileSign(Requests.Sign request) {
-        return router.saveAnyway(
+        return router.saveBypassingPolicy(
                 leader -> leader.reconcileSign(request),
                 () -> {
                     if (!Boolean.TRUE.equals(request.dropRevocations())) {
                         status.reconcile().requireRevocationsApplied();
                     }
-                    log.state().reports().stream()
+                    stateStore.state().reports().stream()
                             .filter(DivergenceReport::isOpen)
                             .forEach(r ->
-                                    log.submit(
+                                    stateStore.submit(
                                             new StateCommand.ReportSigned(
                                                     r.lineage(),
                                                     operator(request.operator()),
@@ -549,13 +575,13 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public Saved<StorageView> storageFailover(Requests.StorageMove request) {
-        return router.saveAnyway(
+        return router.saveBypassingPolicy(
                 leader -> leader.storageFailover(request), () -> storages.failover(request));
     }
 
     @Override
     public Saved<StorageView> storageFailback(Requests.StorageMove request) {
-        return router.saveAnyway(
+        return router.saveBypassingPolicy(
                 leader -> leader.storageFailback(request), () -> storages.failback(request));
     }
 
@@ -568,14 +594,14 @@ public final class NodeApiService implements CoreApi {
                         piece == null
                                 ? verifications.verify(request)
                                 : verifications.verify(
-                                        request, pieces.row(router.lookup(), piece)));
+                                        request, pieces.catalogRow(router.queries(), piece)));
     }
 
     // ---------------------------------------------------------------- retention and GC
 
     @Override
     public RetentionView retention() {
-        return router.write(NodeApi::retention, gc::retention);
+        return router.write(NodeApi::retention, gc::retentionView);
     }
 
     @Override
@@ -583,12 +609,12 @@ public final class NodeApiService implements CoreApi {
         return router.save(
                 "the expiry",
                 leader -> leader.expire(request),
-                () -> gc.lifetimes().expire(request));
+                () -> gc.retentionService().expire(request));
     }
 
     @Override
     public List<EndingView> endings() {
-        return router.read(NodeApi::endings, () -> gc.lifetimes().endings());
+        return router.read(NodeApi::endings, () -> gc.retentionService().pendingExpiries());
     }
 
     @Override
@@ -596,19 +622,21 @@ public final class NodeApiService implements CoreApi {
         return router.save(
                 "the undelete",
                 leader -> leader.takeBack(request),
-                () -> gc.lifetimes().takeBack(request));
+                () -> gc.retentionService().undelete(request));
     }
 
     @Override
     public List<HoldView> holds() {
-        return router.read(NodeApi::holds, () -> gc.lifetimes().holds());
+        return router.read(NodeApi::holds, () -> gc.retentionService().holds());
     }
 
     @Override
     public Saved<HoldView> hold(Requests.Hold request) {
-        UUID id = work.id(request.operation());
+        UUID id = jobService.operationId(request.operation());
         return router.save(
-                "the hold", leader -> leader.hold(request), () -> gc.lifetimes().hold(request, id));
+                "the hold",
+                leader -> leader.hold(request),
+                () -> gc.retentionService().addHold(request, id));
     }
 
     @Override
@@ -616,7 +644,7 @@ public final class NodeApiService implements CoreApi {
         return router.save(
                 "the release",
                 leader -> leader.release(request),
-                () -> gc.lifetimes().release(request));
+                () -> gc.retentionService().releaseHold(request));
     }
 
     @Override
@@ -624,7 +652,7 @@ public final class NodeApiService implements CoreApi {
         return router.save(
                 "the mark",
                 leader -> leader.mark(request),
-                () -> new BackupMarkService(log, pieces).mark(request));
+                () -> new BackupMarkService(stateStore, pieces).mark(request));
     }
 
     @Override
@@ -642,7 +670,7 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public GcView collect() {
-        return router.write(NodeApi::collect, gc::collect);
+        return router.write(NodeApi::collect, gc::collectNow);
     }
 
     @Override
@@ -657,22 +685,23 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public Saved<GcView> abandonSite(Requests.Abandon request) {
-        return router.saveAnyway(leader -> leader.abandonSite(request), () -> gc.abandon(request));
+        return router.saveBypassingPolicy(
+                leader -> leader.abandonSite(request), () -> gc.abandonSite(request));
     }
 
     // ---------------------------------------------------------------- certificates
 
     @Override
     public List<CertificateView> certificates() {
-        List<CertificateView> all = new ArrayList<>(certificates.known());
-        if (LeaderRouter.isSentOn()) {
+        List<CertificateView> all = new ArrayList<>(certificates.knownCertificates());
+        if (LeaderRouter.isForwarded()) {
             return all;
         }
-        List<NodeAddress> reachable = status.reachable();
-        for (NodeAddress node : router.lookup().mbr().others(self)) {
+        List<NodeAddress> reachable = status.reachableNodes();
+        for (NodeAddress node : router.queries().mbr().others(nodeId)) {
             try {
                 if (!reachable.contains(node)) {
-                    all.add(CertificateManager.unanswered(node));
+                    all.add(CertificateManager.unreachableView(node));
                     continue;
                 }
                 api(node).certificates().stream()
@@ -682,14 +711,14 @@ public final class NodeApiService implements CoreApi {
                                         || c.identity().startsWith(PeerIdentity.AGENT + "/"))
                         .forEach(all::add);
             } catch (ApiException e) {
-                all.add(CertificateManager.unanswered(node));
+                all.add(CertificateManager.unreachableView(node));
             }
         }
         return all;
     }
 
     private NodeApi api(NodeAddress node) {
-        return nodes.apply(Endpoint.of(node.host(), node.restPort()));
+        return restClients.apply(Endpoint.of(node.host(), node.restPort()));
     }
 
     @Override
@@ -701,8 +730,8 @@ public final class NodeApiService implements CoreApi {
     @Override
     public List<String> renewCertificates(Renewals renewals) {
         List<String> renewed = new ArrayList<>(certificates.renew(renewals));
-        if (!LeaderRouter.isSentOn()) {
-            for (NodeAddress node : router.lookup().mbr().others(self)) {
+        if (!LeaderRouter.isForwarded()) {
+            for (NodeAddress node : router.queries().mbr().others(nodeId)) {
                 try {
                     renewed.addAll(api(node).renewCertificates(renewals));
                 } catch (ApiException e) {
@@ -718,14 +747,15 @@ public final class NodeApiService implements CoreApi {
 
     @Override
     public Saved<ResourceView> revoke(Revoke request) {
-        return router.saveAnyway(
-                leader -> leader.revoke(request), () -> certificates.revoke(request, work.newId()));
+        return router.saveBypassingPolicy(
+                leader -> leader.revoke(request),
+                () -> certificates.revoke(request, jobService.newId()));
     }
 
     @Override
     public IdentifierView resolve(String identifier) {
         try {
-            return router.lookup().view(identifier);
+            return router.queries().view(identifier);
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }

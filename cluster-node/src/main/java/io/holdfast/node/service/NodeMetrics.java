@@ -43,15 +43,15 @@ import java.util.function.Supplier;
  * Leader-only metrics are absent on other nodes.
  */
 public final class NodeMetrics {
-    private final String node;
+    private final String nodeId;
     private final Site site;
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final SiteStateMachineDriver controller;
-    private final WriteAckWaiter acks;
+    private final WriteAckWaiter ackWaiter;
     private final StoreReplicationService shipping;
     private final Optional<FolderChunkStore> store;
-    private final Predicate<JobRecord> shown;
-    private final HealthCollector collector;
+    private final Predicate<JobRecord> isProtected;
+    private final HealthCollector healthCollector;
     private final SecurityAlarmLog alarms;
     private final InstantSource clock;
     private final Supplier<List<CertificateView>> certificates;
@@ -59,28 +59,28 @@ public final class NodeMetrics {
 
     /** @param isProtected whether a job's backup may be shown as DR_PROTECTED */
     public NodeMetrics(
-            String node,
+            String nodeId,
             Site site,
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             SiteStateMachineDriver controller,
-            WriteAckWaiter acks,
+            WriteAckWaiter ackWaiter,
             StoreReplicationService shipping,
             Optional<FolderChunkStore> store,
-            Predicate<JobRecord> shown,
-            HealthCollector collector,
+            Predicate<JobRecord> isProtected,
+            HealthCollector healthCollector,
             SecurityAlarmLog alarms,
             InstantSource clock,
             Supplier<List<CertificateView>> certificates,
             Optional<ClientBudgets> budgets) {
-        this.node = node;
+        this.nodeId = nodeId;
         this.site = site;
-        this.log = log;
+        this.stateStore = stateStore;
         this.controller = controller;
-        this.acks = acks;
+        this.ackWaiter = ackWaiter;
         this.shipping = shipping;
         this.store = store;
-        this.shown = shown;
-        this.collector = collector;
+        this.isProtected = isProtected;
+        this.healthCollector = healthCollector;
         this.alarms = alarms;
         this.clock = clock;
         this.certificates = certificates;
@@ -88,72 +88,76 @@ public final class NodeMetrics {
     }
 
     public MetricsView view() {
-        SampleCollector sheet = new SampleCollector();
-        ClusterState state = log.state();
-        boolean leads = controller.serves();
-        site(sheet, state, leads);
-        log(sheet, leads);
-        if (leads) {
-            risk(sheet, acks.atRisk(), ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+        SampleCollector samples = new SampleCollector();
+        ClusterState state = stateStore.state();
+        boolean isLeader = controller.isServing();
+        addSiteMetrics(samples, state, isLeader);
+        addRaftMetrics(samples, isLeader);
+        if (isLeader) {
+            addRpoMetrics(
+                    samples,
+                    ackWaiter.atRisk(),
+                    ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
         }
-        pieces(sheet, state);
+        addBackupMetrics(samples, state);
         for (WriteAckWaiter.Outcome outcome : WriteAckWaiter.Outcome.values()) {
-            sheet.counter(
+            samples.counter(
                     "holdfast_writes",
                     "Writes of operators that this process answered, by level.",
                     Map.of("level", outcome.name().toLowerCase(Locale.ROOT)),
-                    acks.count(outcome));
+                    ackWaiter.count(outcome));
         }
-        jobs(sheet, state);
+        addJobMetrics(samples, state);
         // Problems with equal labels, such as two disks of one node, yield one sample.
-        collector.needs().stream()
+        healthCollector.needs().stream()
                 .map(n -> Map.of("kind", n.kind(), "subject", n.subject()))
                 .distinct()
                 .forEach(labels ->
-                        sheet.gauge(
+                        samples.gauge(
                                 "holdfast_needs_somebody",
                                 "1 for each problem that status reports.",
                                 labels,
                                 1));
-        BackupFreshness.ages(StateQueries.in(state), clock.instant())
+        BackupFreshness.backupAgeSeconds(StateQueries.of(state), clock.instant())
                 .forEach((client, seconds) ->
-                        sheet.gauge(
+                        samples.gauge(
                                 "holdfast_last_success_age_seconds",
                                 "Seconds since the newest good backup of a client"
                                         + " began; if it has none, since it was added.",
                                 Map.of("client", client),
                                 seconds));
-        shipping.status().ifPresent(s -> shipping(sheet, s));
-        store.ifPresent(s -> store(sheet, s));
-        store.flatMap(FolderChunkStore::bucket).ifPresent(b -> bucket(sheet, b.report()));
-        budgets.ifPresent(b -> refusals(sheet, b));
-        collection(sheet, state);
+        shipping.status().ifPresent(s -> addShippingMetrics(samples, s));
+        store.ifPresent(s -> addStoreMetrics(samples, s));
+        store.flatMap(FolderChunkStore::bucket)
+                .ifPresent(b -> addBucketMetrics(samples, b.report()));
+        budgets.ifPresent(b -> addRefusalMetrics(samples, b));
+        addGcMetrics(samples, state);
         alarms.alarms()
                 .forEach(a ->
-                        sheet.counter(
+                        samples.counter(
                                 "holdfast_alarms",
                                 "Refused requests that indicate an attack or a faulty program.",
                                 Map.of("kind", a.kind(), "subject", a.subject()),
                                 a.count()));
         for (CertificateView certificate : certificates.get()) {
             if (certificate.until() != null) {
-                sheet.gauge(
+                samples.gauge(
                         "holdfast_certificate_expiry_seconds",
                         "When a certificate expires, in seconds since 1970; of agents, those of this site.",
                         Map.of("identity", certificate.identity()),
                         certificate.until().micros() / 1e6);
             }
         }
-        return sheet.view();
+        return samples.view();
     }
 
-    private void site(SampleCollector sheet, ClusterState state, boolean leads) {
-        sheet.gauge(
+    private void addSiteMetrics(SampleCollector samples, ClusterState state, boolean isLeader) {
+        samples.gauge(
                 "holdfast_site",
                 "Always 1; the labels describe this node.",
                 Map.of(
                         "node",
-                        node,
+                        nodeId,
                         "site",
                         site.word(),
                         "role",
@@ -165,23 +169,23 @@ public final class NodeMetrics {
                         "active_site",
                         controller.epoch().site().word()),
                 1);
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_epoch",
                 "Number of the newest epoch that this node obeys.",
                 Map.of("site", controller.epoch().site().word()),
                 controller.epoch().n());
         for (ReplicationStatus.Mode mode : ReplicationStatus.Mode.values()) {
             boolean now =
-                    leads
+                    isLeader
                             ? controller.state().replication().name().equals(mode.name())
                             : state.repl().mode() == mode;
-            sheet.gauge(
+            samples.gauge(
                     "holdfast_replication",
                     "1 for the state of replication to the other site; on followers, as last recorded.",
                     Map.of("state", mode.name()),
                     now ? 1 : 0);
         }
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_ack_policy",
                 "1 for the cluster's ack policy; binds says whether it holds now.",
                 Map.of(
@@ -192,22 +196,22 @@ public final class NodeMetrics {
                 1);
     }
 
-    private void log(SampleCollector sheet, boolean leads) {
-        sheet.gauge(
+    private void addRaftMetrics(SampleCollector samples, boolean isLeader) {
+        samples.gauge(
                 "holdfast_raft_leader",
                 "1 if this node is the leader.",
                 Map.of(),
-                log.leads() ? 1 : 0);
-        long applied = log.appliedIndex();
-        sheet.gauge(
+                stateStore.isLeader() ? 1 : 0);
+        long applied = stateStore.appliedIndex();
+        samples.gauge(
                 "holdfast_raft_applied_index", "Newest log entry applied here.", Map.of(), applied);
-        if (leads) {
-            SiteAckProgress known = log.acknowledged();
+        if (isLeader) {
+            SiteAckProgress known = stateStore.ackProgress();
             String name = "holdfast_acknowledged_index";
             String help = "Newest log entry that a quorum of a site has; -1 for none.";
-            sheet.gauge(name, help, Map.of("site", site.word()), known.ownSite(applied));
-            sheet.gauge(name, help, Map.of("site", site.peer().word()), known.otherSite());
-            sheet.gauge(
+            samples.gauge(name, help, Map.of("site", site.word()), known.ownSiteIndex(applied));
+            samples.gauge(name, help, Map.of("site", site.peer().word()), known.otherSiteIndex());
+            samples.gauge(
                     "holdfast_protected_index",
                     "Newest log entry that a quorum of both sites has; -1 for none.",
                     Map.of(),
@@ -215,27 +219,27 @@ public final class NodeMetrics {
         }
     }
 
-    private static void risk(SampleCollector sheet, RpoAtRisk risk, long nowMicros) {
+    private static void addRpoMetrics(SampleCollector samples, RpoAtRisk risk, long nowMicros) {
         boolean none = risk.changes() == 0 && risk.bytes() == 0;
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_rpo_at_risk_seconds",
                 "Age of the oldest change that a loss of this site would cost; 0 for none.",
                 Map.of(),
                 none ? 0.0 : Math.max(0.0, (nowMicros - risk.since().micros()) / 1e6));
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_rpo_at_risk_changes",
                 "Log entries that the other site is not known to have.",
                 Map.of(),
                 risk.changes());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_rpo_at_risk_bytes",
                 "Stored bytes of the backups that are not DR_PROTECTED.",
                 Map.of(),
                 risk.bytes());
     }
 
-    private static void pieces(SampleCollector sheet, ClusterState state) {
-        sheet.gauge(
+    private static void addBackupMetrics(SampleCollector samples, ClusterState state) {
+        samples.gauge(
                 "holdfast_unprotected_pieces",
                 "Backups that are not DR_PROTECTED.",
                 Map.of(),
@@ -245,20 +249,23 @@ public final class NodeMetrics {
     /** The labels of the jobs metric. */
     private record Kinds(String kind, String state, String level, boolean green) {}
 
-    private Kinds kinds(StateQueries lookup, JobRecord job) {
-        boolean protectedNow = shown.test(job);
-        boolean recorded = protectedNow || log.acknowledged().isRecorded(job, log::appliedIndex);
+    private Kinds jobLabels(StateQueries queries, JobRecord job) {
+        boolean protectedNow = isProtected.test(job);
+        boolean recorded =
+                protectedNow
+                        || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
         JobView.Safety safety =
-                ApiViewFactory.safety(lookup, job, protectedNow, recorded, acks.isAway(), null);
+                ApiViewFactory.safety(
+                        queries, job, protectedNow, recorded, ackWaiter.isOtherSiteAway(), null);
         return new Kinds(job.kind(), job.state().name(), safety.reached(), safety.green());
     }
 
-    private void jobs(SampleCollector sheet, ClusterState state) {
-        StateQueries lookup = StateQueries.in(state);
+    private void addJobMetrics(SampleCollector samples, ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
         Map<Kinds, Long> counts = new TreeMap<>(Comparator.comparing(Kinds::toString));
-        state.jobs().forEach(job -> counts.merge(kinds(lookup, job), 1L, Long::sum));
+        state.jobs().forEach(job -> counts.merge(jobLabels(queries, job), 1L, Long::sum));
         counts.forEach((key, count) ->
-                sheet.gauge(
+                samples.gauge(
                         "holdfast_jobs",
                         "Jobs in the cluster state, by outcome, and of backups by the level reached.",
                         Map.of(
@@ -273,103 +280,103 @@ public final class NodeMetrics {
                         count));
     }
 
-    private static void shipping(SampleCollector sheet, ShipStatus s) {
-        sheet.gauge(
+    private static void addShippingMetrics(SampleCollector samples, ShipStatus s) {
+        samples.gauge(
                 "holdfast_shipping_backlog_bytes",
                 "Bytes of frames in this node's store that the other site's store may lack.",
                 Map.of(),
                 s.lagBytes());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_shipping_backlog_chunks",
                 "Frames in this node's store that the other site's store may lack.",
                 Map.of(),
                 s.lagFrames());
-        sheet.counter(
+        samples.counter(
                 "holdfast_shipped_bytes",
                 "Bytes of frames moved to the other site's store.",
                 Map.of(),
                 s.bytesMoved());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_shipping",
                 "1; its label says what the shipper is doing.",
                 Map.of("state", s.state().name()),
                 1);
     }
 
-    private static void store(SampleCollector sheet, CollectableStore store) {
+    private static void addStoreMetrics(SampleCollector samples, CollectableStore store) {
         var usage = store.usage();
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_store_bytes",
                 "Bytes of frames in this node's store.",
                 Map.of(),
                 usage.frameBytes());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_store_chunks", "Frames in this node's store.", Map.of(), usage.frames());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_store_free_bytes",
                 "Free bytes of the file system below this node's store.",
                 Map.of(),
                 usage.freeBytes());
         var collected = store.collected();
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_store_damaged_chunks",
                 "Frames in this node's store that are known to be damaged, and not repaired yet.",
                 Map.of(),
                 collected.damagedFrames());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_gc_fossil_bytes",
                 "Bytes of this node's store marked as unused.",
                 Map.of(),
                 collected.fossils().values().stream().mapToLong(c -> c.bytes()).sum());
-        sheet.counter(
+        samples.counter(
                 "holdfast_gc_deleted_bytes",
                 "Bytes deleted from this node's store since the process began.",
                 Map.of(),
                 collected.deletedBytes());
     }
 
-    private static void refusals(SampleCollector sheet, ClientBudgets budgets) {
+    private static void addRefusalMetrics(SampleCollector samples, ClientBudgets budgets) {
         budgets.refusals()
                 .forEach((resource, count) ->
-                        sheet.counter(
+                        samples.counter(
                                 "holdfast_budget_refusals",
                                 "Requests that this node's storage refused or slowed because a client's budget was used up.",
                                 Map.of("resource", resource.label()),
                                 count));
     }
 
-    private static void bucket(SampleCollector sheet, BucketSyncStatus report) {
-        sheet.gauge(
+    private static void addBucketMetrics(SampleCollector samples, BucketSyncStatus report) {
+        samples.gauge(
                 "holdfast_bucket_up",
                 "0 while uploads to this node's bucket fail or lag.",
                 Map.of(),
                 report.trouble().isEmpty() ? 1 : 0);
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_bucket_waiting_bytes",
                 "Bytes of this node's store that its bucket does not have yet.",
                 Map.of(),
                 report.waitingBytes());
-        sheet.gauge(
+        samples.gauge(
                 "holdfast_bucket_bytes",
                 "Bytes of the objects that hold this node's store.",
                 Map.of(),
                 report.storedBytes());
-        sheet.counter(
+        samples.counter(
                 "holdfast_bucket_requests",
                 "Requests to the bucket, each try counted.",
                 Map.of(),
                 report.traffic().requests());
-        sheet.counter(
+        samples.counter(
                 "holdfast_bucket_failures",
                 "Failed requests to the bucket.",
                 Map.of(),
                 report.traffic().failures());
-        sheet.counter(
+        samples.counter(
                 "holdfast_bucket_written_bytes",
                 "Bytes sent to the bucket.",
                 Map.of(),
                 report.traffic().bytesWritten());
-        sheet.counter(
+        samples.counter(
                 "holdfast_bucket_read_bytes",
                 "Bytes read from the bucket.",
                 Map.of(),
@@ -377,7 +384,7 @@ public final class NodeMetrics {
     }
 
     /** Adds the newest GC run of each kind, and whether it is still running. */
-    private static void collection(SampleCollector sheet, ClusterState state) {
+    private static void addGcMetrics(SampleCollector samples, ClusterState state) {
         Map<String, GcRun> newest = new TreeMap<>();
         state.gcRuns().forEach(r -> newest.put(r.site() + "/" + r.storage() + "/" + r.work(), r));
         for (GcRun run : newest.values()) {
@@ -392,7 +399,7 @@ public final class NodeMetrics {
                             run.work().name(),
                             "outcome",
                             open ? "RUNNING" : run.outcome());
-            sheet.gauge(
+            samples.gauge(
                     "holdfast_gc_last_run_seconds",
                     "When the newest run of garbage collection ended, or"
                             + " began while it continues, in seconds since 1970.",

@@ -19,24 +19,24 @@ import java.util.function.Supplier;
 
 /** The downloads that agents are sending to this node. gRPC's flow control holds an agent back until its bytes are read. Thread-safe. */
 final class OpenDownloads {
-    private static final int MOST = 32;
-    private static final int MOST_OF_A_PERSON = 4;
+    private static final int MAX_DOWNLOADS = 32;
+    private static final int MAX_DOWNLOADS_PER_USER = 4;
     private static final int BLOCK_BYTES = 1 << 20;
-    private static final Duration IDLE = Duration.ofMinutes(2);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(2);
 
-    private final Map<UUID, Transfer> open = new ConcurrentHashMap<>();
+    private final Map<UUID, Transfer> transfersById = new ConcurrentHashMap<>();
 
     /** One call to an agent. */
     final class Transfer {
         final UUID id = UUID.randomUUID();
-        private final String person;
+        private final String user;
         private final Context.CancellableContext call = Context.ROOT.withCancellation();
-        private volatile long usedNanos = System.nanoTime();
+        private volatile long lastUsedNanos = System.nanoTime();
         private Iterator<DownloadReply> replies = Collections.emptyIterator();
         private long offset;
 
-        private Transfer(String person) {
-            this.person = person;
+        private Transfer(String user) {
+            this.user = user;
         }
 
         /** Calls the agent, and returns its first reply. */
@@ -66,7 +66,7 @@ final class OpenDownloads {
                     data = data.concat(replies.next().getData());
                 }
                 offset += data.size();
-                usedNanos = System.nanoTime();
+                lastUsedNanos = System.nanoTime();
                 boolean last = !replies.hasNext();
                 if (last) {
                     end();
@@ -80,41 +80,41 @@ final class OpenDownloads {
         }
 
         private void endWhenIdle() {
-            if (System.nanoTime() - usedNanos > IDLE.toNanos()) {
+            if (System.nanoTime() - lastUsedNanos > IDLE_TIMEOUT.toNanos()) {
                 end();
-            } else if (open.containsKey(id)) {
+            } else if (transfersById.containsKey(id)) {
                 CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS).execute(this::endWhenIdle);
             }
         }
 
         private void end() {
-            open.remove(id);
+            transfersById.remove(id);
             call.cancel(null);
         }
     }
 
     /** @throws ApiException when too many are open */
-    synchronized Transfer add(String person) {
-        if (open.size() >= MOST
-                || open.values().stream().filter(one -> one.person.equals(person)).count()
-                        >= MOST_OF_A_PERSON) {
+    synchronized Transfer add(String user) {
+        if (transfersById.size() >= MAX_DOWNLOADS
+                || transfersById.values().stream().filter(one -> one.user.equals(user)).count()
+                        >= MAX_DOWNLOADS_PER_USER) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Too many downloads are running: a person may have "
-                            + MOST_OF_A_PERSON
+                            + MAX_DOWNLOADS_PER_USER
                             + ", and all together "
-                            + MOST,
+                            + MAX_DOWNLOADS,
                     "Try again when one has ended. A cancelled one counts for two more minutes");
         }
-        Transfer transfer = new Transfer(person);
-        open.put(transfer.id, transfer);
+        Transfer transfer = new Transfer(user);
+        transfersById.put(transfer.id, transfer);
         transfer.endWhenIdle();
         return transfer;
     }
 
     BrowseApi.Block read(BrowseApi.BlockRequest request, Caller caller) {
-        Transfer transfer = open.get(request.download());
-        if (transfer == null || !(caller.isNode() || caller.id().equals(transfer.person))) {
+        Transfer transfer = transfersById.get(request.download());
+        if (transfer == null || !(caller.isNode() || caller.id().equals(transfer.user))) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
                     "There is no such download, or it has ended",

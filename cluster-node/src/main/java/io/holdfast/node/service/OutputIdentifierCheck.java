@@ -17,15 +17,16 @@ public final class OutputIdentifierCheck {
     private OutputIdentifierCheck() {}
 
     /** Refuses an output that matches neither the logical nor the physical form of the planned one. */
-    public static void require(StateQueries lookup, Client client, Job planned, Identifier typed) {
+    public static void check(StateQueries queries, Client client, Job planned, Identifier typed) {
         Identifier logical = JobPlanner.location(planned);
-        String folder = lookup.device(client).folder();
-        if (!fits(typed, logical, folder) && !fits(typed, lookup.physical(logical), folder)) {
+        String folder = queries.device(client).folder();
+        if (!matches(typed, logical, folder)
+                && !matches(typed, queries.toPhysical(logical), folder)) {
             Identifier meant =
                     new Identifier(
                             logical.endpoint(),
                             logical.method(),
-                            params(logical),
+                            comparableParams(logical),
                             logical.location());
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -35,15 +36,15 @@ public final class OutputIdentifierCheck {
         }
     }
 
-    private static boolean fits(Identifier typed, Identifier planned, String folder) {
+    private static boolean matches(Identifier typed, Identifier planned, String folder) {
         return typed.endpoint().equals(planned.endpoint())
                 && typed.method().equals(planned.method())
-                && params(planned).containsAll(params(typed))
+                && comparableParams(planned).containsAll(comparableParams(typed))
                 && List.of("", folder, planned.location()).contains(typed.location());
     }
 
     /** Ignores the {@code piece} parameter: every backup gets a new id, and the output may be copied from another job. */
-    private static List<Identifier.Param> params(Identifier output) {
+    private static List<Identifier.Param> comparableParams(Identifier output) {
         return output.params().stream()
                 .filter(param -> !(param instanceof KeyValue(String key, _) && key.equals("piece")))
                 .toList();

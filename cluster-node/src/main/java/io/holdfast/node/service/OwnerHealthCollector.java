@@ -23,10 +23,10 @@ import java.util.stream.Stream;
 /** Collects the health facts about data owners and portals. Recomputed when those resources change, and every minute. Thread-safe. */
 public final class OwnerHealthCollector {
     /** How long before a portal's certificate expires to report it. */
-    private static final Duration WARNED = Duration.ofDays(30);
+    private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(30);
 
-    private static final Duration KEPT = Duration.ofMinutes(1);
-    private static final List<Resource.Type> MADE_OF =
+    private static final Duration CACHE_TTL = Duration.ofMinutes(1);
+    private static final List<Resource.Type> INPUT_TYPES =
             List.of(
                     Resource.Type.OWNER,
                     Resource.Type.OWNER_NOTE,
@@ -35,11 +35,11 @@ public final class OwnerHealthCollector {
                     Resource.Type.PORTAL);
 
     /** The cache entry is attached to the client list, so a client change invalidates it. */
-    private static final DerivedValueCache.Key<Found> FOUND = new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Found> CACHE_KEY = new DerivedValueCache.Key<>();
 
     /** @param inputs the lists of {@link #INPUT_TYPES}, compared by identity */
     private record Found(
-            List<? extends List<VersionedResource>> of, Instant at, List<Fact> facts) {}
+            List<? extends List<VersionedResource>> inputs, Instant at, List<Fact> facts) {}
 
     private OwnerHealthCollector() {}
 
@@ -47,52 +47,53 @@ public final class OwnerHealthCollector {
     @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
     public static Stream<Fact> of(ClusterState state, Instant now) {
         List<? extends List<VersionedResource>> lists =
-                MADE_OF.stream().map(state::resources).toList();
+                INPUT_TYPES.stream().map(state::resources).toList();
         return state
                 .resources(Resource.Type.CLIENT)
                 .derived()
                 .get(
-                        FOUND,
+                        CACHE_KEY,
                         before ->
-                                Duration.between(before.at(), now).abs().compareTo(KEPT) < 0
+                                Duration.between(before.at(), now).abs().compareTo(CACHE_TTL) < 0
                                         && IntStream.range(0, lists.size())
-                                                .allMatch(i -> lists.get(i) == before.of().get(i)),
-                        () -> new Found(lists, now, find(state, now)))
+                                                .allMatch(i ->
+                                                        lists.get(i) == before.inputs().get(i)),
+                        () -> new Found(lists, now, collect(state, now)))
                 .facts()
                 .stream();
     }
 
-    private static List<Fact> find(ClusterState state, Instant now) {
+    private static List<Fact> collect(ClusterState state, Instant now) {
         return Stream.of(
-                        RestoreTestVerdicts.facts(state, now),
-                        asking(state),
-                        declined(state),
-                        orphaned(state),
-                        portals(state, now))
+                        RestoreTestVerdicts.healthFacts(state, now),
+                        unansweredMessages(state),
+                        declinedHandovers(state),
+                        ownersWithoutUsers(state),
+                        expiringPortals(state, now))
                 .flatMap(some -> some)
                 .toList();
     }
 
-    private static Stream<StateQueries.Client> inUse(ClusterState state, Stream<UUID> ids) {
-        StateQueries record = StateQueries.in(state);
-        return ids.flatMap(id -> record.client(id).stream())
+    private static Stream<StateQueries.Client> activeClients(ClusterState state, Stream<UUID> ids) {
+        StateQueries queries = StateQueries.of(state);
+        return ids.flatMap(id -> queries.client(id).stream())
                 .filter(client -> !client.view().retired());
     }
 
     /** Reports unanswered messages, unless the owner has since approved a restore test. */
-    private static Stream<Fact> asking(ClusterState state) {
-        StateQueries record = StateQueries.in(state);
+    private static Stream<Fact> unansweredMessages(ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
         return new TreeMap<>(OwnerPortalData.newestMessages(state))
                 .entrySet().stream()
                         .filter(last -> last.getValue().ofOwner())
                         .filter(last ->
                                 RestoreTestVerdicts.of(state, last.getKey()).stream()
                                         .noneMatch(v ->
-                                                RestoreTestVerdicts.isGood(v)
+                                                RestoreTestVerdicts.isSatisfied(v)
                                                         && RestoreTestVerdicts.beganMicros(v)
                                                                 > last.getValue().at().micros()))
                         .flatMap(last ->
-                                record
+                                queries
                                         .client(last.getKey())
                                         .<Fact>map(client ->
                                                 new Fact.OfOwners(
@@ -102,22 +103,22 @@ public final class OwnerHealthCollector {
                                         .stream());
     }
 
-    private static Stream<Fact> declined(ClusterState state) {
-        return inUse(state, OwnerPortalData.declined(state))
+    private static Stream<Fact> declinedHandovers(ClusterState state) {
+        return activeClients(state, OwnerPortalData.declinedClients(state))
                 .filter(client ->
-                        OwnerPortalData.handover(
+                        OwnerPortalData.pendingHandover(
                                         state, state.resource(client.id()).orElseThrow().resource())
                                 .map(OwnerApi.Handover::declinedBy)
                                 .isPresent())
                 .map(client -> new Fact.OfOwners(Topic.DECLINED, client.view().name(), 0));
     }
 
-    private static Stream<Fact> orphaned(ClusterState state) {
+    private static Stream<Fact> ownersWithoutUsers(ClusterState state) {
         return state.resources(Resource.Type.OWNER).stream()
                 .map(owner -> ClientOwnership.read(owner))
                 .filter(owner ->
-                        ClientOwnership.people(state, owner).isEmpty()
-                                && inUse(
+                        ClientOwnership.portalUsers(state, owner).isEmpty()
+                                && activeClients(
                                                 state,
                                                 ClientOwnership.clientsOfOwner(state, owner.name())
                                                         .stream())
@@ -126,12 +127,12 @@ public final class OwnerHealthCollector {
                 .map(owner -> new Fact.OfOwners(Topic.ORPHANED, owner.name(), 0));
     }
 
-    private static Stream<Fact> portals(ClusterState state, Instant now) {
+    private static Stream<Fact> expiringPortals(ClusterState state, Instant now) {
         return state.resources(Resource.Type.PORTAL).stream()
                 .map(VersionedResource::resource)
                 .flatMap(portal ->
-                        until(portal)
-                                .filter(end -> end.isBefore(now.plus(WARNED)))
+                        certificateExpiry(portal)
+                                .filter(end -> end.isBefore(now.plus(EXPIRY_WARNING_PERIOD)))
                                 .<Fact>map(end ->
                                         new Fact.OfOwners(
                                                 Topic.PORTAL_ENDS,
@@ -140,7 +141,7 @@ public final class OwnerHealthCollector {
                                 .stream());
     }
 
-    private static Optional<Instant> until(Resource portal) {
+    private static Optional<Instant> certificateExpiry(Resource portal) {
         try {
             return Optional.of(Instant.parse(portal.info().getOrDefault("until", "")));
         } catch (DateTimeParseException e) {

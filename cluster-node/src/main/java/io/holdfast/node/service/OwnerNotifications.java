@@ -25,12 +25,12 @@ import java.util.stream.Stream;
 /** The pending notifications of a data owner. Pure. They name systems but never files, since messages leave the cluster. */
 final class OwnerNotifications {
     /** Delays a reminder until every job that ended before it has reached the cluster state. */
-    private static final long SETTLED_MICROS = TimeUnit.MINUTES.toMicros(1);
+    private static final long REMINDER_DELAY_MICROS = TimeUnit.MINUTES.toMicros(1);
 
-    private final StateQueries record;
-    private final Set<UUID> own;
-    private final String person;
-    private final OwnerPortalData.Preferences kept;
+    private final StateQueries queries;
+    private final Set<UUID> ownedClients;
+    private final String user;
+    private final OwnerPortalData.Preferences preferences;
     private final Instant now;
 
     /**
@@ -42,12 +42,12 @@ final class OwnerNotifications {
     record Item(long micros, String kind, String text, String page) {}
 
     OwnerNotifications(
-            StateQueries all, String person, OwnerPortalData.Preferences kept, Instant now) {
-        List<UUID> clients = ClientOwnership.clientsOf(all.state(), person);
-        this.record = all.only(clients);
-        this.own = Set.copyOf(clients);
-        this.person = person;
-        this.kept = kept;
+            StateQueries all, String user, OwnerPortalData.Preferences preferences, Instant now) {
+        List<UUID> clients = ClientOwnership.clientsOf(all.state(), user);
+        this.queries = all.restrictedTo(clients);
+        this.ownedClients = Set.copyOf(clients);
+        this.user = user;
+        this.preferences = preferences;
         this.now = now;
     }
 
@@ -56,30 +56,30 @@ final class OwnerNotifications {
         Stream<Item> greeting =
                 Stream.of(
                         new Item(
-                                kept.savedMicros(),
+                                preferences.savedMicros(),
                                 "greeting",
                                 "From now on, messages about your systems come here.",
                                 "/settings"));
         return Stream.of(
                         greeting,
                         reminders(micros),
-                        kept.settings().tell() == OwnerApi.Tell.NEVER
+                        preferences.settings().tell() == OwnerApi.Tell.NEVER
                                 ? Stream.<Item>empty()
-                                : happenings(micros))
+                                : events(micros))
                 .flatMap(some -> some)
                 .filter(item -> item.micros() > micros)
                 .sorted(Comparator.comparingLong(Item::micros))
                 .toList();
     }
 
-    private Stream<Item> happenings(long after) {
-        ClusterState state = record.state();
-        return record.clients().stream()
+    private Stream<Item> events(long afterMicros) {
+        ClusterState state = queries.state();
+        return queries.clients().stream()
                 .flatMap(client ->
                         Stream.concat(
                                 state.jobsOf(client.id()).stream()
-                                        .filter(job -> job.endedMicros() > after)
-                                        .flatMap(job -> of(job).stream()),
+                                        .filter(job -> job.endedMicros() > afterMicros)
+                                        .flatMap(job -> forJob(job).stream()),
                                 OwnerPortalData.messages(state, client.id()).stream()
                                         .filter(message -> !message.ofOwner())
                                         .map(message ->
@@ -93,22 +93,22 @@ final class OwnerNotifications {
                                                         "/systems/" + client.id() + "/messages"))));
     }
 
-    private Optional<Item> of(JobRecord job) {
+    private Optional<Item> forJob(JobRecord job) {
         boolean failed = job.state() == JobState.FAILED;
         Optional<StateQueries.Client> source =
-                Optional.of(ClientOwnership.sourceOf(job))
-                        .filter(own::contains)
-                        .flatMap(record::client);
+                Optional.of(ClientOwnership.sourceClientOf(job))
+                        .filter(ownedClients::contains)
+                        .flatMap(queries::client);
         if (source.isEmpty()
                 || !(failed || job.state().isComplete())
                 || JobPlanner.isDryRun(job.job())) {
             return Optional.empty();
         }
-        boolean test = OwnerRestoreParams.isTest(job);
+        boolean test = OwnerRestoreParams.isRestoreTest(job);
         String kind =
                 failed
                         ? "failed"
-                        : test && record.state().resource(job.id()).isEmpty() // no verdict yet
+                        : test && queries.state().resource(job.id()).isEmpty() // no verdict yet
                                 ? "tested"
                                 : job.state() == JobState.COMPLETE ? "done" : "warned";
         String how =
@@ -127,7 +127,8 @@ final class OwnerNotifications {
                                         + " of "
                                         + source.get().view().name()
                                         + " of "
-                                        + kept.settings()
+                                        + preferences
+                                                .settings()
                                                 .dates()
                                                 .time(Moment.of(job.openedMicros()), ZoneOffset.UTC)
                                         + " UTC "
@@ -135,37 +136,36 @@ final class OwnerNotifications {
                                         + ".",
                                 "/jobs/" + job.id()))
                 .filter(_ ->
-                        !kind.equals("done") || kept.settings().tell() == OwnerApi.Tell.ALWAYS);
+                        !kind.equals("done")
+                                || preferences.settings().tell() == OwnerApi.Tell.ALWAYS);
     }
 
     /**
      * Returns the due reminders. Their time in each period is a hash of the user's name, so they are spread out and every
      * leader agrees.
      */
-    private Stream<Item> reminders(long after) {
-        long period = TimeUnit.DAYS.toMicros(kept.settings().remindDays());
+    private Stream<Item> reminders(long afterMicros) {
+        long period = TimeUnit.DAYS.toMicros(preferences.settings().remindDays());
         if (period == 0) {
             return Stream.empty();
         }
-        long settled = now.toEpochMilli() * 1000 - SETTLED_MICROS;
+        long settled = now.toEpochMilli() * 1000 - REMINDER_DELAY_MICROS;
         long due =
                 settled
                         - Math.floorMod(
                                 settled
                                         - Math.floorMod(
-                                                Hashing.sha256()
-                                                        .hashUnencodedChars(person)
-                                                        .asLong(),
+                                                Hashing.sha256().hashUnencodedChars(user).asLong(),
                                                 period),
                                 period);
-        if (due <= after) {
+        if (due <= afterMicros) {
             return Stream.empty();
         }
-        ClusterState state = record.state();
+        ClusterState state = queries.state();
         List<Item> items = new ArrayList<>();
-        for (StateQueries.Client client : record.clients()) {
+        for (StateQueries.Client client : queries.clients()) {
             String name = client.view().name();
-            if (OwnerPortalData.handover(
+            if (OwnerPortalData.pendingHandover(
                             state, state.resource(client.id()).orElseThrow().resource())
                     .filter(h -> h.declinedBy() == null)
                     .isPresent()) {
@@ -178,7 +178,7 @@ final class OwnerNotifications {
             }
             if (!client.view().retired()
                     && state.backedMicros(client.id()).isPresent()
-                    && RestoreTestVerdicts.isDue(state, client, now)) {
+                    && RestoreTestVerdicts.isTestDue(state, client, now)) {
                 items.add(
                         new Item(
                                 due,

@@ -41,73 +41,73 @@ public final class OwnerNotifier {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerNotifier.class);
 
     /** How far back a user's first notification reaches. */
-    private static final long FIRST_MICROS = TimeUnit.HOURS.toMicros(1);
+    private static final long INITIAL_LOOKBACK_MICROS = TimeUnit.HOURS.toMicros(1);
 
-    private static final Duration AGAIN = Duration.ofMinutes(5);
-    private static final Duration LOOK = Duration.ofSeconds(30);
-    private static final Duration TIDY = Duration.ofHours(1);
-    private static final int AT_ONCE = 8;
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(5);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
+    private static final int MAX_CONCURRENT_SENDS = 8;
 
-    private final ClusterStateStore log;
+    private final ClusterStateStore stateStore;
     private final OwnerMessageSender sender;
-    private final SealingKey seal;
+    private final SealingKey sealingKey;
     private final InstantSource clock;
 
     /** When each account may be sent its next message. */
-    private final Map<UUID, Wait> waits = new ConcurrentHashMap<>();
+    private final Map<UUID, Wait> delaysByAccount = new ConcurrentHashMap<>();
 
-    private Instant looked = Instant.EPOCH;
-    private Instant tidied = Instant.EPOCH;
+    private Instant lastCheck = Instant.EPOCH;
+    private Instant lastCleanup = Instant.EPOCH;
 
     /** @param sealingKey shared by all nodes */
     public OwnerNotifier(
-            ClusterStateStore log,
+            ClusterStateStore stateStore,
             OwnerMessageSender sender,
-            SealingKey seal,
+            SealingKey sealingKey,
             InstantSource clock) {
-        this.log = log;
+        this.stateStore = stateStore;
         this.sender = sender;
-        this.seal = seal;
+        this.sealingKey = sealingKey;
         this.clock = clock;
     }
 
     /** Sends the due messages and waits for them. Skips those not yet started once this node is no longer the leader. */
-    public void round(BooleanSupplier leads) {
-        ClusterState state = log.state();
+    public void sendDue(BooleanSupplier isLeader) {
+        ClusterState state = stateStore.state();
         Instant now = clock.instant();
-        if (Duration.between(tidied, now).abs().compareTo(TIDY) >= 0) {
-            tidied = now;
-            OwnerPortalData.stale(state)
+        if (Duration.between(lastCleanup, now).abs().compareTo(CLEANUP_INTERVAL) >= 0) {
+            lastCleanup = now;
+            OwnerPortalData.orphanedNotes(state)
                     .forEach(id ->
-                            log.submit(
+                            stateStore.submit(
                                     new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION)));
         }
         Optional<Duration> gather =
-                OwnerSubmissionService.ways(state)
+                OwnerSubmissionService.ownerChannels(state)
                         .map(alert -> AlertResource.of(alert).gather())
                         .min(Comparator.naturalOrder());
         List<VersionedResource> portals = state.resources(Resource.Type.PORTAL);
         if (gather.isEmpty()
                 || portals.isEmpty()
-                || Duration.between(looked, now)
+                || Duration.between(lastCheck, now)
                                 .abs()
-                                .compareTo(Collections.min(List.of(LOOK, gather.get())))
+                                .compareTo(Collections.min(List.of(CHECK_INTERVAL, gather.get())))
                         < 0) {
             return;
         }
-        looked = now;
-        waits.values().removeIf(wait -> !wait.until().isAfter(now));
+        lastCheck = now;
+        delaysByAccount.values().removeIf(wait -> !wait.until().isAfter(now));
         String portal = "https://" + portals.getFirst().resource().info().get("address");
-        StateQueries record = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         try (ExecutorService threads =
-                Executors.newFixedThreadPool(AT_ONCE, Thread.ofVirtual().factory())) {
-            for (String person : ClientOwnership.byPerson(state).keySet()) {
-                ClientOwnership.account(state, person)
-                        .flatMap(account -> due(record, account, portal, now))
-                        .filter(this::mayLeave)
+                Executors.newFixedThreadPool(MAX_CONCURRENT_SENDS, Thread.ofVirtual().factory())) {
+            for (String person : ClientOwnership.ownersByPerson(state).keySet()) {
+                ClientOwnership.ownerAccount(state, person)
+                        .flatMap(account -> dueMessage(queries, account, portal, now))
+                        .filter(this::canSendNow)
                         .ifPresent(due ->
                                 threads.execute(() -> {
-                                    if (leads.getAsBoolean()) {
+                                    if (isLeader.getAsBoolean()) {
                                         send(due);
                                     }
                                 }));
@@ -119,46 +119,49 @@ public final class OwnerNotifier {
             UUID account,
             Resource alert,
             String to,
-            OwnerMessage letter,
+            OwnerMessage message,
             OwnerPortalData.NotifiedUpTo before,
             long untilMicros) {}
 
     /** @param failedAddress the address at which the last message failed, or empty */
-    private record Wait(Instant until, String failed) {}
+    private record Wait(Instant until, String failedAddress) {}
 
     /** Whether the account's delay is over. A corrected address skips the retry delay. */
-    private boolean mayLeave(Due due) {
-        Wait wait = waits.get(due.account());
-        return wait == null || (!wait.failed().isEmpty() && !wait.failed().equals(due.to()));
+    private boolean canSendNow(Due due) {
+        Wait wait = delaysByAccount.get(due.account());
+        return wait == null
+                || (!wait.failedAddress().isEmpty() && !wait.failedAddress().equals(due.to()));
     }
 
-    private Optional<Due> due(StateQueries record, Resource account, String portal, Instant now) {
-        ClusterState state = record.state();
-        OwnerPortalData.Preferences kept = OwnerPortalData.settings(state, account);
-        if (kept.settings().to().isEmpty()) {
+    private Optional<Due> dueMessage(
+            StateQueries queries, Resource account, String portal, Instant now) {
+        ClusterState state = queries.state();
+        OwnerPortalData.Preferences preferences = OwnerPortalData.settings(state, account);
+        if (preferences.settings().to().isEmpty()) {
             return Optional.empty();
         }
-        OwnerPortalData.NotifiedUpTo told =
-                OwnerPortalData.told(state, account.id())
+        OwnerPortalData.NotifiedUpTo notified =
+                OwnerPortalData.notifiedUpTo(state, account.id())
                         .orElse(
                                 new OwnerPortalData.NotifiedUpTo(
-                                        kept.savedMicros() == 0
-                                                ? now.toEpochMilli() * 1000 - FIRST_MICROS
+                                        preferences.savedMicros() == 0
+                                                ? now.toEpochMilli() * 1000
+                                                        - INITIAL_LOOKBACK_MICROS
                                                 : 0,
                                         ""));
-        long after = Math.max(told.untilMicros(), kept.savedMicros() - 1);
+        long after = Math.max(notified.untilMicros(), preferences.savedMicros() - 1);
         List<OwnerNotifications.Item> news =
-                new OwnerNotifications(record, account.name(), kept, now).after(after);
+                new OwnerNotifications(queries, account.name(), preferences, now).after(after);
         if (news.isEmpty()) {
             return Optional.empty();
         }
         long until = news.getLast().micros();
-        String to = OwnerSubmissionService.address(seal, account.id(), kept);
-        OwnerMessage letter =
+        String to = OwnerSubmissionService.address(sealingKey, account.id(), preferences);
+        OwnerMessage message =
                 new OwnerMessage(
                         UUID.nameUUIDFromBytes(
                                 (account.id() + " " + until).getBytes(StandardCharsets.UTF_8)),
-                        record.mbr().name(),
+                        queries.mbr().name(),
                         account.name(),
                         portal,
                         news.stream()
@@ -166,46 +169,48 @@ public final class OwnerNotifier {
                                         new OwnerMessage.Line(
                                                 item.kind(), item.text(), item.page()))
                                 .toList());
-        return OwnerSubmissionService.way(state, to)
+        return OwnerSubmissionService.channelFor(state, to)
                 .map(alert ->
                         new Due(
                                 account.id(),
                                 alert,
                                 to,
-                                letter,
-                                new OwnerPortalData.NotifiedUpTo(after, told.problem()),
+                                message,
+                                new OwnerPortalData.NotifiedUpTo(after, notified.problem()),
                                 until));
     }
 
     private void send(Due due) {
-        OwnerPortalData.NotifiedUpTo told;
+        OwnerPortalData.NotifiedUpTo notified;
         try {
-            sender.send(due.alert(), due.to(), due.letter());
-            told = new OwnerPortalData.NotifiedUpTo(due.untilMicros(), "");
-            waits.put(
+            sender.send(due.alert(), due.to(), due.message());
+            notified = new OwnerPortalData.NotifiedUpTo(due.untilMicros(), "");
+            delaysByAccount.put(
                     due.account(),
                     new Wait(clock.instant().plus(AlertResource.of(due.alert()).gather()), ""));
         } catch (IOException e) {
-            told =
+            notified =
                     new OwnerPortalData.NotifiedUpTo(
                             due.before().untilMicros(),
                             LogSanitizer.of(String.valueOf(e.getMessage()), 300));
-            waits.put(due.account(), new Wait(clock.instant().plus(AGAIN), due.to()));
+            delaysByAccount.put(
+                    due.account(), new Wait(clock.instant().plus(RETRY_DELAY), due.to()));
             LOG.info(
                     "Data owner {} will be notified later: {}",
-                    due.letter().person(),
-                    told.problem());
+                    due.message().person(),
+                    notified.problem());
         }
         try {
-            if (!told.equals(due.before())) {
-                log.submit(
+            if (!notified.equals(due.before())) {
+                stateStore.submit(
                         new StateCommand.PutResource(
-                                OwnerPortalData.of(due.account(), told), StateCommand.ANY_VERSION));
+                                OwnerPortalData.toNote(due.account(), notified),
+                                StateCommand.ANY_VERSION));
             }
         } catch (ApiException e) {
             LOG.info(
                     "Data owner {} may be notified again: {}",
-                    due.letter().person(),
+                    due.message().person(),
                     e.getMessage());
         }
     }

@@ -50,25 +50,25 @@ import java.util.stream.Stream;
 /** Reports clients' status to their owners from the local cluster state, and stores owners' input. Thread-safe. */
 public final class OwnerService implements OwnerApi {
     private final LeaderRouter router;
-    private final ClusterStateStore log;
+    private final ClusterStateStore stateStore;
     private final PieceApi pieces;
     private final RestoreTestVerdicts verdicts;
-    private final OwnerSubmissionService desk;
-    private final SealingKey seal;
+    private final OwnerSubmissionService submissions;
+    private final SealingKey sealingKey;
     private final InstantSource clock;
 
     /** @param sealingKey shared by all nodes */
     public OwnerService(
             LeaderRouter router,
-            ClusterStateStore log,
+            ClusterStateStore stateStore,
             PieceApi pieces,
             TlsMaterial tls,
-            SealingKey seal,
+            SealingKey sealingKey,
             InstantSource clock) {
-        this.desk = new OwnerSubmissionService(log, seal, clock);
-        this.seal = seal;
+        this.submissions = new OwnerSubmissionService(stateStore, sealingKey, clock);
+        this.sealingKey = sealingKey;
         this.router = router;
-        this.log = log;
+        this.stateStore = stateStore;
         this.pieces = pieces;
         this.verdicts = new RestoreTestVerdicts(tls);
         this.clock = clock;
@@ -76,17 +76,17 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public List<Owned> systems() {
-        ClusterState state = log.state();
-        StateQueries record = ClientOwnership.seen(state);
-        var _ = record.mbr(); // throws until this node has the cluster state
+        ClusterState state = stateStore.state();
+        StateQueries queries = ClientOwnership.queriesForCaller(state);
+        var _ = queries.mbr(); // throws until this node has the cluster state
         List<UUID> visible =
-                record.clients().stream()
+                queries.clients().stream()
                         .map(StateQueries.Client::id)
                         .filter(id -> HistoryService.isVisible(state, id))
                         .toList();
         Map<UUID, ClientView> plans =
                 Maps.uniqueIndex(
-                        BackupFreshness.clients(record.only(visible), clock.instant()),
+                        BackupFreshness.clients(queries.restrictedTo(visible), clock.instant()),
                         ClientView::id);
         // A job is listed under its source client, and only if the caller sees both source and
         // target.
@@ -94,11 +94,11 @@ public final class OwnerService implements OwnerApi {
                 visible.stream()
                         .flatMap(id -> state.jobsOf(id).stream())
                         .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLog())
-                        .collect(Collectors.groupingBy(ClientOwnership::sourceOf));
-        return record.only(visible).clients().stream()
+                        .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
+        return queries.restrictedTo(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.view().name()))
                 .map(client ->
-                        owned(
+                        ownedView(
                                 state,
                                 client,
                                 jobs.getOrDefault(client.id(), List.of()),
@@ -111,41 +111,43 @@ public final class OwnerService implements OwnerApi {
      *
      * @return whether more may be left
      */
-    public boolean checkAhead(int most) {
-        return verdicts.checkAhead(log.state(), most) == most;
+    public boolean preverifyVerdicts(int limit) {
+        return verdicts.preverify(stateStore.state(), limit) == limit;
     }
 
-    private Owned owned(
+    private Owned ownedView(
             ClusterState state, StateQueries.Client client, List<JobRecord> jobs, ClientView plan) {
         ClientResource view = client.view();
         Resource resource = state.resource(client.id()).orElseThrow().resource();
-        Optional<OwnerResource> owner = ClientOwnership.of(state, resource);
+        Optional<OwnerResource> owner = ClientOwnership.ownerOf(state, resource);
         Optional<Verdict> verdict =
                 RestoreTestVerdicts.of(state, client.id()).reversed().stream()
                         .findFirst()
-                        .map(verdicts::brief);
-        Optional<Judgement> said = verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
+                        .map(verdicts::summary);
+        Optional<Judgement> validJudgement =
+                verdict.filter(v -> v.flaw() == null).map(Verdict::judgement);
         // A test of another folder says nothing of what is backed up now.
         Optional<Moment> until =
-                said.filter(Judgement::satisfied)
+                validJudgement
+                        .filter(Judgement::satisfied)
                         .filter(j -> j.test().source().equals(view.sourcePath()))
                         .filter(j ->
                                 BackupMarks.of(state, client.id())
                                         .isCleanAt(j.test().point().micros()))
-                        .map(j -> RestoreTestVerdicts.until(j.test().began().micros(), view));
-        long judged = said.map(j -> j.test().began().micros()).orElse(0L);
+                        .map(j -> RestoreTestVerdicts.expiresAt(j.test().began().micros(), view));
+        long judged = validJudgement.map(j -> j.test().began().micros()).orElse(0L);
         return new Owned(
                 client.id(),
                 view.name(),
                 view.sources(),
                 view.retired(),
                 view.owner(),
-                owner.map(o -> ClientOwnership.people(state, o)).orElse(List.of()),
+                owner.map(o -> ClientOwnership.portalUsers(state, o)).orElse(List.of()),
                 owner.flatMap(OwnerResource::testFolder).orElse(null),
                 owner.flatMap(OwnerResource::testProgram).orElse(null),
-                OwnerRestoreParams.lends(state, resource),
-                PortalJobFeed.opaque(seal, client.id()),
-                OwnerPortalData.handover(state, resource).orElse(null),
+                OwnerRestoreParams.isCoveredByPermit(state, resource),
+                PortalJobFeed.opaqueId(sealingKey, client.id()),
+                OwnerPortalData.pendingHandover(state, resource).orElse(null),
                 OwnerPortalData.messages(state, client.id()).reversed().stream()
                         .findFirst()
                         .orElse(null),
@@ -156,10 +158,10 @@ public final class OwnerService implements OwnerApi {
                                         ? Certification.CERTIFIED
                                         : Certification.UNKNOWN)
                         .orElse(
-                                said.filter(j -> !j.satisfied()).isPresent()
+                                validJudgement.filter(j -> !j.satisfied()).isPresent()
                                         ? Certification.NOT_CERTIFIED
                                         : Certification.UNKNOWN),
-                (int) RestoreTestVerdicts.life(view).toDays(),
+                (int) RestoreTestVerdicts.validity(view).toDays(),
                 verdict.orElse(null),
                 until.orElse(null),
                 jobs.stream()
@@ -170,17 +172,17 @@ public final class OwnerService implements OwnerApi {
                         .filter(job -> job.state() != JobState.COMPLETE)
                         .map(JobRecord::id)
                         .orElse(null),
-                newest(jobs, OwnerRestoreParams::isTest)
+                newest(jobs, OwnerRestoreParams::isRestoreTest)
                         .filter(job -> job.openedMicros() > judged)
                         .map(JobRecord::id)
                         .orElse(null));
     }
 
     /** Returns the newest matching job that completed or failed. */
-    private static Optional<JobRecord> newest(List<JobRecord> jobs, Predicate<JobRecord> which) {
+    private static Optional<JobRecord> newest(List<JobRecord> jobs, Predicate<JobRecord> filter) {
         return jobs.stream()
                 .filter(OwnerService::hasResult)
-                .filter(which)
+                .filter(filter)
                 .max(Comparator.comparingLong(JobRecord::openedMicros));
     }
 
@@ -190,8 +192,8 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public List<Verdict> verdicts(String client) {
-        ClusterState state = log.state();
-        return RestoreTestVerdicts.of(state, StateQueries.in(state).client(client).id())
+        ClusterState state = stateStore.state();
+        return RestoreTestVerdicts.of(state, StateQueries.of(state).client(client).id())
                 .reversed()
                 .stream()
                 .map(verdicts::read)
@@ -200,8 +202,8 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public RestoreTest restoreTest(UUID id) {
-        JobRecord job = JobService.record(StateQueries.in(log.state()), id);
-        if (!OwnerRestoreParams.isTest(job) || !hasResult(job)) {
+        JobRecord job = JobService.requireJob(StateQueries.of(stateStore.state()), id);
+        if (!OwnerRestoreParams.isRestoreTest(job) || !hasResult(job)) {
             throw refused(
                     "job " + id + " is not a completed restore test",
                     "Start a test in the portal, and wait for it");
@@ -218,36 +220,37 @@ public final class OwnerService implements OwnerApi {
                         && Stream.of(JobRecord.PARTIAL, JobRecord.LEFT_OUT)
                                 .noneMatch(piece.optional()::containsKey),
                 piece.optional().getOrDefault("root", ""),
-                OwnerRestoreParams.target(job),
+                OwnerRestoreParams.targetFolder(job),
                 Moment.of(job.openedMicros()),
                 job.workMillis(),
                 job.totals().files(),
                 job.totals().bytesRead(),
                 job.totals().warnings(),
-                JobRunner.stateOf(job.state()),
+                JobRunner.toViewState(job.state()),
                 job.client().equals(piece.client())
                         ? null
-                        : ApiViewFactory.clientName(log.state(), job.client()),
-                OwnerRestoreParams.program(job).orElse(null),
+                        : ApiViewFactory.clientName(stateStore.state(), job.client()),
+                OwnerRestoreParams.testProgram(job).orElse(null),
                 job.state().isComplete());
     }
 
     @Override
     public Saved<Verdict> judge(Judgement judgement) {
-        return router.save("a verdict", leader -> leader.judge(judgement), () -> keep(judgement));
+        return router.save(
+                "a verdict", leader -> leader.judge(judgement), () -> saveVerdict(judgement));
     }
 
-    private synchronized Verdict keep(Judgement judgement) {
+    private synchronized Verdict saveVerdict(Judgement judgement) {
         Caller caller = Caller.current().orElseThrow();
         RestoreTest test = judgement.test();
         if (!(caller.signed() instanceof SignedRequest signed)
-                || !ClientOwnership.owns(log.state(), caller, test.client())) {
+                || !ClientOwnership.owns(stateStore.state(), caller, test.client())) {
             throw ApiException.forbidden(
                     "Refused: a verdict is signed by an owner of its client",
                     "Ask that person to use the portal");
         }
         // The signed request is stored as evidence, so it must contain exactly this judgement.
-        if (!signed.path().equals(RestoreTestVerdicts.PATH)
+        if (!signed.path().equals(RestoreTestVerdicts.API_PATH)
                 || !new String(signed.body(), StandardCharsets.UTF_8)
                         .equals(ApiJson.print(judgement))
                 || judgement.comment().length() > Judgement.MOST_CHARS
@@ -273,7 +276,7 @@ public final class OwnerService implements OwnerApi {
                     "Test another backup");
         }
         Optional<Resource> before =
-                log.state().resource(test.job()).map(VersionedResource::resource);
+                stateStore.state().resource(test.job()).map(VersionedResource::resource);
         if (before.isPresent()) {
             return before.filter(resource -> resource.type() == Resource.Type.VERDICT)
                     .map(verdicts::read)
@@ -285,11 +288,11 @@ public final class OwnerService implements OwnerApi {
                                     "this test has its verdict already",
                                     "To say something else, test again"));
         }
-        Resource verdict = RestoreTestVerdicts.resource(judgement, signed);
-        log.submit(new StateCommand.PutResource(verdict, StateCommand.ANY_VERSION));
-        RestoreTestVerdicts.surplus(log.state())
+        Resource verdict = RestoreTestVerdicts.toResource(judgement, signed);
+        stateStore.submit(new StateCommand.PutResource(verdict, StateCommand.ANY_VERSION));
+        RestoreTestVerdicts.surplus(stateStore.state())
                 .forEach(old ->
-                        log.submit(
+                        stateStore.submit(
                                 new StateCommand.DeleteResource(
                                         old.id(), StateCommand.ANY_VERSION)));
         return verdicts.read(verdict);
@@ -297,33 +300,35 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public List<Message> messages(String client) {
-        ClusterState state = log.state();
-        return OwnerPortalData.messages(state, StateQueries.in(state).client(client).id());
+        ClusterState state = stateStore.state();
+        return OwnerPortalData.messages(state, StateQueries.of(state).client(client).id());
     }
 
     @Override
     public Saved<Message> writeMessage(Writing writing) {
-        return router.saveAnyway(leader -> leader.writeMessage(writing), () -> desk.write(writing));
+        return router.saveBypassingPolicy(
+                leader -> leader.writeMessage(writing), () -> submissions.writeMessage(writing));
     }
 
     @Override
     public Saved<List<UUID>> acknowledge(Acknowledgement answer) {
-        return router.saveAnyway(
-                leader -> leader.acknowledge(answer), () -> desk.acknowledge(answer));
+        return router.saveBypassingPolicy(
+                leader -> leader.acknowledge(answer), () -> submissions.acknowledge(answer));
     }
 
     @Override
     public Chosen settings() {
-        return desk.chosen();
+        return submissions.currentSettings();
     }
 
     @Override
     public Saved<Chosen> changeSettings(Settings settings) {
-        return router.saveAnyway(
-                leader -> leader.changeSettings(settings), () -> desk.choose(settings));
+        return router.saveBypassingPolicy(
+                leader -> leader.changeSettings(settings),
+                () -> submissions.changeSettings(settings));
     }
 
-    private static ApiException refused(String why, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, next);
+    private static ApiException refused(String why, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, hint);
     }
 }

@@ -27,16 +27,17 @@ import java.util.stream.Stream;
 /** Validates the caller's messages, answers and settings, and stores them as {@link OwnerPortalData}. Writes at the leader. Thread-safe. */
 final class OwnerSubmissionService {
     /** Shared by all owners of one client. */
-    static final int MESSAGES_A_DAY = 20;
+    static final int MAX_MESSAGES_PER_DAY = 20;
 
-    private final ClusterStateStore log;
-    private final SealingKey seal;
+    private final ClusterStateStore stateStore;
+    private final SealingKey sealingKey;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
 
-    OwnerSubmissionService(ClusterStateStore log, SealingKey seal, InstantSource clock) {
-        this.log = log;
-        this.seal = seal;
+    OwnerSubmissionService(
+            ClusterStateStore stateStore, SealingKey sealingKey, InstantSource clock) {
+        this.stateStore = stateStore;
+        this.sealingKey = sealingKey;
         this.clock = clock;
     }
 
@@ -44,20 +45,20 @@ final class OwnerSubmissionService {
         return Caller.current().orElseThrow();
     }
 
-    private void keep(Resource note) {
-        log.submit(new StateCommand.PutResource(note, StateCommand.ANY_VERSION));
+    private void save(Resource note) {
+        stateStore.submit(new StateCommand.PutResource(note, StateCommand.ANY_VERSION));
     }
 
-    synchronized Message write(OwnerApi.Writing writing) {
+    synchronized Message writeMessage(OwnerApi.Writing writing) {
         String text = OwnerApi.Writing.plain(writing.text());
         if (text.isEmpty() || text.length() > OwnerApi.Writing.MOST_CHARS) {
-            throw wrong(
+            throw usageError(
                     "A message has 1 to " + OwnerApi.Writing.MOST_CHARS + " characters",
                     "Correct it, and send it again");
         }
         Caller caller = caller();
-        UUID client = StateQueries.in(log.state()).client(writing.client()).id();
-        List<Message> before = OwnerPortalData.messages(log.state(), client);
+        UUID client = StateQueries.of(stateStore.state()).client(writing.client()).id();
+        List<Message> before = OwnerPortalData.messages(stateStore.state(), client);
         if (!before.isEmpty()
                 && before.getLast().by().equals(caller.id())
                 && before.getLast().text().equals(text)) {
@@ -67,10 +68,10 @@ final class OwnerSubmissionService {
         long yesterday = now - TimeUnit.DAYS.toMicros(1);
         if (caller.rights().isOwner()
                 && before.stream().filter(m -> m.ofOwner() && m.at().micros() > yesterday).count()
-                        >= MESSAGES_A_DAY) {
+                        >= MAX_MESSAGES_PER_DAY) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
-                    "There are " + MESSAGES_A_DAY + " messages of its owners within a day",
+                    "There are " + MAX_MESSAGES_PER_DAY + " messages of its owners within a day",
                     "Call the backup team");
         }
         Message message =
@@ -82,15 +83,16 @@ final class OwnerSubmissionService {
                                         ? now
                                         : Math.max(now, before.getLast().at().micros() + 1)),
                         text);
-        keep(OwnerPortalData.of(client, message));
-        OwnerPortalData.surplus(log.state(), client)
+        save(OwnerPortalData.toNote(client, message));
+        OwnerPortalData.excessMessages(stateStore.state(), client)
                 .forEach(old ->
-                        log.submit(new StateCommand.DeleteResource(old, StateCommand.ANY_VERSION)));
+                        stateStore.submit(
+                                new StateCommand.DeleteResource(old, StateCommand.ANY_VERSION)));
         return message;
     }
 
     synchronized List<UUID> acknowledge(OwnerApi.Acknowledgement answer) {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         if (answer.ids().size() > OwnerApi.Acknowledgement.MOST
                 || !answer.ids().stream()
                         .allMatch(id -> ClientOwnership.owns(state, caller(), id))) {
@@ -102,20 +104,22 @@ final class OwnerSubmissionService {
         }
         for (UUID id : answer.ids()) {
             Resource note =
-                    OwnerPortalData.answer(
+                    OwnerPortalData.handoverResponse(
                             state,
                             state.resource(id).orElseThrow().resource(),
                             caller().id(),
                             answer.declined());
-            if (state.resource(note.id()).filter(kept -> kept.resource().equals(note)).isEmpty()) {
-                keep(note);
+            if (state.resource(note.id())
+                    .filter(stored -> stored.resource().equals(note))
+                    .isEmpty()) {
+                save(note);
             }
         }
         return answer.ids();
     }
 
     private static Resource account(ClusterState state) {
-        return ClientOwnership.account(state, caller().id())
+        return ClientOwnership.ownerAccount(state, caller().id())
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -123,33 +127,33 @@ final class OwnerSubmissionService {
                                 "For your own messages, see: holdfast alert add --help"));
     }
 
-    OwnerApi.Chosen chosen() {
-        ClusterState state = log.state();
+    OwnerApi.Chosen currentSettings() {
+        ClusterState state = stateStore.state();
         Resource account = account(state);
-        OwnerPortalData.Preferences kept = OwnerPortalData.settings(state, account);
-        String to = address(seal, account.id(), kept);
-        boolean allowed = way(state, to).isPresent();
+        OwnerPortalData.Preferences stored = OwnerPortalData.settings(state, account);
+        String to = address(sealingKey, account.id(), stored);
+        boolean allowed = channelFor(state, to).isPresent();
         String problem =
                 allowed || to.isEmpty()
-                        ? OwnerPortalData.told(state, account.id())
+                        ? OwnerPortalData.notifiedUpTo(state, account.id())
                                 .map(OwnerPortalData.NotifiedUpTo::problem)
                                 .orElse("")
                         : "the backup team no longer allows that address";
-        boolean guessedWrong = kept.savedMicros() == 0 && !allowed;
+        boolean guessedWrong = stored.savedMicros() == 0 && !allowed;
         return new OwnerApi.Chosen(
-                guessedWrong ? Settings.DEFAULT : kept.settings(),
-                places(state),
+                guessedWrong ? Settings.DEFAULT : stored.settings(),
+                allowedDestinations(state),
                 problem.isEmpty() || guessedWrong || to.isEmpty() ? null : problem);
     }
 
-    synchronized OwnerApi.Chosen choose(Settings wish) {
-        ClusterState state = log.state();
+    synchronized OwnerApi.Chosen changeSettings(Settings requested) {
+        ClusterState state = stateStore.state();
         Resource account = account(state);
-        if (wish.remindDays() < 0
-                || wish.remindDays() > Settings.MOST_REMIND_DAYS
-                || wish.keepYears() < 1
-                || wish.keepYears() > Settings.MOST_YEARS) {
-            throw wrong(
+        if (requested.remindDays() < 0
+                || requested.remindDays() > Settings.MOST_REMIND_DAYS
+                || requested.keepYears() < 1
+                || requested.keepYears() > Settings.MOST_YEARS) {
+            throw usageError(
                     "Reminders come every 1 to "
                             + Settings.MOST_REMIND_DAYS
                             + " days or never, and statistics stay for 1 to "
@@ -158,21 +162,23 @@ final class OwnerSubmissionService {
                     "Choose again");
         }
         OwnerPortalData.Preferences old = OwnerPortalData.settings(state, account);
-        String before = address(seal, account.id(), old);
-        String to = wish.to().equals(old.settings().to()) ? before : wish.to().strip();
+        String before = address(sealingKey, account.id(), old);
+        String to = requested.to().equals(old.settings().to()) ? before : requested.to().strip();
         String place =
                 to.isEmpty()
                         ? ""
-                        : way(state, to)
+                        : channelFor(state, to)
                                 .flatMap(alert -> AlertResource.of(alert).allowing(to))
                                 .orElseThrow(() ->
-                                        wrong(
+                                        usageError(
                                                 "Messages cannot go to that address",
-                                                places(state).isEmpty()
+                                                allowedDestinations(state).isEmpty()
                                                         ? "The backup team has not set up messages to owners; leave it empty"
                                                         : "Name one at: "
                                                                 + String.join(
-                                                                        ", ", places(state))));
+                                                                        ", ",
+                                                                        allowedDestinations(
+                                                                                state))));
         boolean isUrl = place.endsWith("/");
         // Only a new address resets the time, which triggers a greeting. An unchanged address keeps
         // its unsent notifications.
@@ -180,45 +186,49 @@ final class OwnerSubmissionService {
                 to.equals(before) && old.savedMicros() != 0
                         ? old.savedMicros()
                         : clock.millis() * 1000;
-        keep(
-                OwnerPortalData.of(
+        save(
+                OwnerPortalData.toNote(
                         account.id(),
                         new OwnerPortalData.Preferences(
-                                wish.sentTo(isUrl ? place + Settings.HIDDEN : to),
-                                isUrl ? seal.close("webhook " + account.id(), to, random) : "",
+                                requested.sentTo(isUrl ? place + Settings.HIDDEN : to),
+                                isUrl
+                                        ? sealingKey.close("webhook " + account.id(), to, random)
+                                        : "",
                                 saved)));
-        return chosen();
+        return currentSettings();
     }
 
     /** Returns the full notification address, unsealed if needed, or an empty string if there is none. */
-    static String address(SealingKey seal, UUID account, OwnerPortalData.Preferences kept) {
-        return kept.sealed().isEmpty()
-                ? kept.settings().to()
-                : seal.open("webhook " + account, kept.sealed()).orElse(kept.settings().to());
+    static String address(SealingKey sealingKey, UUID account, OwnerPortalData.Preferences stored) {
+        return stored.sealed().isEmpty()
+                ? stored.settings().to()
+                : sealingKey
+                        .open("webhook " + account, stored.sealed())
+                        .orElse(stored.settings().to());
     }
 
     /** Returns the alert channel that allows sending to this address. */
-    static Optional<Resource> way(ClusterState state, String to) {
-        return ways(state)
+    static Optional<Resource> channelFor(ClusterState state, String to) {
+        return ownerChannels(state)
                 .filter(alert -> AlertResource.of(alert).allowing(to).isPresent())
                 .findFirst();
     }
 
     /** Returns the alert channels that data owners may use. */
-    static Stream<Resource> ways(ClusterState state) {
+    static Stream<Resource> ownerChannels(ClusterState state) {
         return state.resources(Resource.Type.ALERT).stream()
                 .map(VersionedResource::resource)
                 .filter(alert -> alert.info().containsKey("ownersAt"));
     }
 
-    private static List<String> places(ClusterState state) {
-        return ways(state)
+    private static List<String> allowedDestinations(ClusterState state) {
+        return ownerChannels(state)
                 .flatMap(alert -> AlertResource.of(alert).ownersAt().stream())
                 .distinct()
                 .toList();
     }
 
-    private static ApiException wrong(String what, String next) {
-        return new ApiException(ApiException.Kind.USAGE, what, next);
+    private static ApiException usageError(String message, String hint) {
+        return new ApiException(ApiException.Kind.USAGE, message, hint);
     }
 }

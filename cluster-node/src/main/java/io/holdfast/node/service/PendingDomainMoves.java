@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PendingDomainMoves {
     private static final Logger LOG = LoggerFactory.getLogger(PendingDomainMoves.class);
-    private static final Duration ACK_WAIT = Duration.ofSeconds(3);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(3);
 
     private PendingDomainMoves() {}
 
@@ -40,7 +40,8 @@ public final class PendingDomainMoves {
         }
         try {
             // The index is read after the state, so it covers all of these moves.
-            if (waiting(state).isEmpty() || store.awaitProtected(store.appliedIndex(), ACK_WAIT)) {
+            if (waitingClients(state).isEmpty()
+                    || store.awaitProtected(store.appliedIndex(), ACK_TIMEOUT)) {
                 pending.forEach(client -> release(store, client));
             }
         } catch (InterruptedException e) {
@@ -81,7 +82,7 @@ public final class PendingDomainMoves {
                 .toList();
     }
 
-    private static List<String> waiting(ClusterState state) {
+    private static List<String> waitingClients(ClusterState state) {
         return state.resources(Resource.Type.CLIENT).stream()
                 .map(VersionedResource::resource)
                 .filter(client -> DedupDomainMoveSender.waitsForDr(state, client))
@@ -90,9 +91,11 @@ public final class PendingDomainMoves {
     }
 
     /** Reports the clients that wait for DR, except in SYNC, where the wait is only a round trip. */
-    public static Stream<Fact> facts(ClusterState state) {
+    public static Stream<Fact> healthFacts(ClusterState state) {
         List<String> clients =
-                state.repl().mode() == ReplicationStatus.Mode.SYNC ? List.of() : waiting(state);
+                state.repl().mode() == ReplicationStatus.Mode.SYNC
+                        ? List.of()
+                        : waitingClients(state);
         if (clients.isEmpty()) {
             return Stream.empty();
         }

@@ -14,19 +14,21 @@ public final class PieceListService implements CatalogApi {
 
     public PieceListService(
             LeaderRouter router,
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            DrProtectionRecorder marker,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            DrProtectionRecorder protectionRecorder,
             StatusService status) {
         this.router = router;
-        this.pieces = new PieceService(() -> seeded(log), peers, marker, status);
+        this.pieces =
+                new PieceService(
+                        () -> requireState(stateStore), rpcClients, protectionRecorder, status);
     }
 
     /** Throws until this node has the cluster state, so that the cluster does not appear to have no backups. */
-    private static StateQueries seeded(RaftClusterStateStore log) {
-        StateQueries lookup = StateQueries.in(log.state());
-        var _ = lookup.mbr();
-        return lookup;
+    private static StateQueries requireState(RaftClusterStateStore stateStore) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        var _ = queries.mbr();
+        return queries;
     }
 
     @Override

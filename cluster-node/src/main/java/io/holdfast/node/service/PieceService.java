@@ -52,25 +52,25 @@ final class PieceService {
     private static final Duration LEND_DEADLINE = Duration.ofSeconds(5);
 
     /** Grants are stored in the cluster state. A legitimate one is a quarter of this size. */
-    private static final int MOST_GRANT_BYTES = 8 << 10;
+    private static final int MAX_GRANT_BYTES = 8 << 10;
 
-    private final Supplier<StateQueries> record;
-    private final NodeRpcClients peers;
-    private final DrProtectionRecorder marker;
+    private final Supplier<StateQueries> clusterState;
+    private final NodeRpcClients rpcClients;
+    private final DrProtectionRecorder protectionRecorder;
     private final StatusService status;
     private final FrameFetcher frameFetcher;
 
     /** @param clusterState throws until this node has the state */
     PieceService(
-            Supplier<StateQueries> record,
-            NodeRpcClients peers,
-            DrProtectionRecorder marker,
+            Supplier<StateQueries> clusterState,
+            NodeRpcClients rpcClients,
+            DrProtectionRecorder protectionRecorder,
             StatusService status) {
-        this.record = record;
-        this.peers = peers;
-        this.marker = marker;
+        this.clusterState = clusterState;
+        this.rpcClients = rpcClients;
+        this.protectionRecorder = protectionRecorder;
         this.status = status;
-        this.frameFetcher = new FrameFetcher(peers::storage);
+        this.frameFetcher = new FrameFetcher(rpcClients::storage);
     }
 
     /** Returns the matching backups, newest first. */
@@ -78,28 +78,31 @@ final class PieceService {
         if (filter.partial()) {
             return list(filter).pieces();
         }
-        StateQueries lookup = record.get();
-        return views(lookup, catalogs(lookup).whole(wanted(lookup, filter), limit(filter)));
+        StateQueries queries = clusterState.get();
+        return views(
+                queries,
+                catalogs(queries).newestFromAll(toCatalogFilter(queries, filter), limit(filter)));
     }
 
     /** Like {@link #pieces}, but names unreachable catalogs and includes what is known of their rows. */
     CatalogApi.PieceList list(Requests.PieceFilter filter) {
-        StateQueries lookup = record.get();
+        StateQueries queries = clusterState.get();
         MergedCatalogReader.Rows known =
-                catalogs(lookup).known(wanted(lookup, filter), limit(filter));
-        return new CatalogApi.PieceList(views(lookup, known.rows()), known.silent());
+                catalogs(queries).newestAvailable(toCatalogFilter(queries, filter), limit(filter));
+        return new CatalogApi.PieceList(views(queries, known.rows()), known.unreachable());
     }
 
-    private MergedCatalogReader catalogs(StateQueries lookup) {
-        return new MergedCatalogReader(peers, lookup, status.siteToRead(lookup));
+    private MergedCatalogReader catalogs(StateQueries queries) {
+        return new MergedCatalogReader(rpcClients, queries, status.siteToRead(queries));
     }
 
-    private static CatalogFilter wanted(StateQueries lookup, Requests.PieceFilter filter) {
+    private static CatalogFilter toCatalogFilter(
+            StateQueries queries, Requests.PieceFilter filter) {
         String client = filter.client();
         CatalogFilter whose =
                 client == null
                         ? CatalogFilter.all()
-                        : CatalogFilter.all().ofClient(lookup.client(client).id());
+                        : CatalogFilter.all().ofClient(queries.client(client).id());
         Long until = filter.until();
         return until == null || until == Long.MAX_VALUE
                 ? whose
@@ -110,73 +113,75 @@ final class PieceService {
         return Math.clamp(filter.limit(), 1, Requests.PieceFilter.MOST);
     }
 
-    private List<PieceView> views(StateQueries lookup, List<CatalogRow> rows) {
-        return rows.stream().map(row -> view(lookup, row)).toList();
+    private List<PieceView> views(StateQueries queries, List<CatalogRow> rows) {
+        return rows.stream().map(row -> view(queries, row)).toList();
     }
 
     /** A client's backups, newest first. */
-    Stream<CatalogRow> history(StateQueries lookup, UUID client) {
-        return catalogs(lookup).history(client);
+    Stream<CatalogRow> history(StateQueries queries, UUID client) {
+        return catalogs(queries).history(client);
     }
 
     /** Whether unexpired backups still depend on the client or catalog. */
-    boolean need(Resource resource) {
+    boolean isNeededByBackups(Resource resource) {
         return resource.type() == Resource.Type.CATALOG
-                ? catalogs(record.get()).isNeeded(CatalogResource.of(resource))
+                ? catalogs(clusterState.get()).isNeeded(CatalogResource.of(resource))
                 : pieces(new Requests.PieceFilter(resource.id().toString(), 1000)).stream()
                         .anyMatch(p -> !p.state().equals("EXPIRED"));
     }
 
-    private PieceView view(StateQueries lookup, CatalogRow row) {
-        ClusterState state = lookup.state();
+    private PieceView view(StateQueries queries, CatalogRow row) {
+        ClusterState state = queries.state();
         Optional<UUID> job =
-                Optional.ofNullable(row.record().optional().get("job")).flatMap(StateQueries::uuid);
+                Optional.ofNullable(row.record().optional().get("job"))
+                        .flatMap(StateQueries::parseUuid);
         return ApiViewFactory.piece(
-                lookup,
+                queries,
                 row,
                 job.flatMap(state::job).orElse(null),
-                job.filter(id -> marker.isShown(state, id)).isPresent());
+                job.filter(id -> protectionRecorder.isShownProtected(state, id)).isPresent());
     }
 
     PieceView piece(UUID id) {
-        StateQueries lookup = record.get();
-        return view(lookup, row(lookup, id));
+        StateQueries queries = clusterState.get();
+        return view(queries, catalogRow(queries, id));
     }
 
-    private static Endpoint storageOf(StateQueries lookup, CatalogRow row) {
+    private static Endpoint storageOf(StateQueries queries, CatalogRow row) {
         Identifier input =
-                JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
-        return lookup.physicalToRead(input, row.piece()).endpoint();
+                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
+        return queries.toPhysicalForRead(input, row.piece()).endpoint();
     }
 
     PieceApi.FrameList frames(PieceApi.FrameRequest request) {
-        List<ChunkId> ids = FrameFetcher.ids(request.ids());
-        StateQueries lookup = record.get();
-        CatalogRow row = row(lookup, request.piece());
-        Endpoint storage = storageOf(lookup, row);
+        List<ChunkId> ids = FrameFetcher.parseIds(request.ids());
+        StateQueries queries = clusterState.get();
+        CatalogRow row = catalogRow(queries, request.piece());
+        Endpoint storage = storageOf(queries, row);
         try {
             return frameFetcher.fetch(storage, row.header(), ids);
         } catch (RemoteException e) {
-            throw unavailable(
-                    "Storage " + storage + JobPlanner.keptOnly(lookup, request.piece()), e);
+            throw toApiException(
+                    "Storage " + storage + JobPlanner.singleSiteHint(queries, request.piece()), e);
         }
     }
 
     /** Returns a backup's sealed header and, for a device backup, its sealed contents. */
     SealedPiece sealedPiece(UUID id) {
-        StateQueries lookup = record.get();
-        CatalogRow row = row(lookup, id);
-        Endpoint storage = storageOf(lookup, row);
+        StateQueries queries = clusterState.get();
+        CatalogRow row = catalogRow(queries, id);
+        Endpoint storage = storageOf(queries, row);
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {
-                SettingsPiece all = DeviceSettingsJobRunner.fetch(peers, lookup, row);
+                SettingsPiece all = DeviceSettingsJobRunner.fetch(rpcClients, queries, row);
                 return new SealedPiece(
                         id,
                         base64.encodeToString(all.getHeader().toByteArray()),
                         base64.encodeToString(all.toByteArray()));
             }
-            return peers.storage(storage)
+            return rpcClients
+                    .storage(storage)
                     .piece(row.header())
                     .map(stored ->
                             new SealedPiece(
@@ -187,7 +192,7 @@ final class PieceService {
                                     "Storage " + storage + " does not have backup " + id,
                                     "See: holdfast storage list"));
         } catch (RemoteException e) {
-            throw unavailable("Storage " + storage + JobPlanner.keptOnly(lookup, id), e);
+            throw toApiException("Storage " + storage + JobPlanner.singleSiteHint(queries, id), e);
         }
     }
 
@@ -197,12 +202,12 @@ final class PieceService {
      *
      * @return the grant, in base64url
      */
-    String lend(StateQueries lookup, CatalogRow row, Client reader) {
-        ClusterState state = lookup.state();
-        Client own = lookup.client(row.record().client().toString());
+    String requestGrant(StateQueries queries, CatalogRow row, Client reader) {
+        ClusterState state = queries.state();
+        Client own = queries.client(row.record().client().toString());
         LendOrder order =
                 LendOrder.newBuilder()
-                        .setContext(peers.context())
+                        .setContext(rpcClients.context())
                         .setFrame(
                                 ByteString.copyFrom(
                                         Base64.getDecoder()
@@ -217,19 +222,19 @@ final class PieceService {
                 Optional.of(own.view().address())
                         .filter(_ ->
                                 state.epoch().site() != Site.DR
-                                        || StateQueries.in(state).isSurvivor(own));
+                                        || StateQueries.of(state).isSurvivor(own));
         for (Endpoint agent :
                 Stream.concat(local.stream(), own.view().drAddress().stream()).toList()) {
             try {
-                Grant grant = peers.agent(agent, own.id(), LEND_DEADLINE).lend(order);
-                if (grant.getSerializedSize() <= MOST_GRANT_BYTES) {
+                Grant grant = rpcClients.agent(agent, own.id(), LEND_DEADLINE).lend(order);
+                if (grant.getSerializedSize() <= MAX_GRANT_BYTES) {
                     return Base64.getUrlEncoder()
                             .withoutPadding()
                             .encodeToString(grant.toByteArray());
                 }
             } catch (StatusRuntimeException e) {
-                if (AgentReportTruncator.refusal(e) instanceof RemoteException.Refused refused) {
-                    throw unavailable(
+                if (AgentReportTruncator.wrapError(e) instanceof RemoteException.Refused refused) {
+                    throw toApiException(
                             own.view().name()
                                     + " does not let "
                                     + reader.view().name()
@@ -248,12 +253,12 @@ final class PieceService {
 
     /** Lists a backup's files through an agent, because servers cannot decrypt file names. */
     List<EntryView> ls(Requests.Listing request) {
-        StateQueries lookup = record.get();
-        CatalogRow row = row(lookup, request.piece());
+        StateQueries queries = clusterState.get();
+        CatalogRow row = catalogRow(queries, request.piece());
         Client via =
-                lookup.client(
+                queries.client(
                         request.via() == null ? row.record().client().toString() : request.via());
-        lookup.suspension(via, lookup.state().epoch().site())
+        queries.suspensionReason(via, queries.state().epoch().site())
                 .ifPresent(why -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
@@ -262,58 +267,59 @@ final class PieceService {
                 });
         JobPlanner.requireReadable(row.record(), via, request.grant());
         Endpoint agent =
-                lookup.physical(new Identifier(via.view().address(), "READ", List.of(), ""))
+                queries.toPhysical(new Identifier(via.view().address(), "READ", List.of(), ""))
                         .endpoint();
         Identifier input =
-                JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
-        Identifier dialled = lookup.physicalToRead(input, row.piece());
+                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
+        Identifier dialled = queries.toPhysicalForRead(input, row.piece());
         ListOrder.Builder order =
                 ListOrder.newBuilder()
-                        .setContext(peers.context())
+                        .setContext(rpcClients.context())
                         .setInput(dialled.toString())
                         .setTicket(
-                                peers.ticket(
-                                        JobPlanner.namesTicket(
+                                rpcClients.signTicket(
+                                        JobPlanner.listingTicket(
                                                 via,
-                                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                                JobPlanner.domainKeyOf(queries, row.record())
+                                                        .domain(),
                                                 List.of(row.header())),
                                         dialled.endpoint()))
                         .setPieceHeader(WireCodec.bytes(row.header()))
                         .setPath(request.path())
                         .setRecursive(request.recursive());
         if (request.grant() != null) {
-            order.setGrant(JobPlanner.grant(request.grant()));
+            order.setGrant(JobPlanner.parseGrant(request.grant()));
         }
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         try {
             return BoundedFileListing.of(
-                    peers.agent(agent, via.id(), LIST_DEADLINE).list(order.build()),
+                    rpcClients.agent(agent, via.id(), LIST_DEADLINE).list(order.build()),
                     request.path(),
                     request.recursive());
         } catch (StatusRuntimeException e) {
-            throw unavailable(
+            throw toApiException(
                     "Agent "
                             + agent
                             + " did not list it"
-                            + JobPlanner.keptOnly(lookup, row.piece()),
-                    AgentReportTruncator.refusal(e));
+                            + JobPlanner.singleSiteHint(queries, row.piece()),
+                    AgentReportTruncator.wrapError(e));
         } finally {
             call.detach(before);
             call.cancel(null); // or the agent would keep streaming into this node's memory
         }
     }
 
-    CatalogRow row(StateQueries lookup, UUID piece) {
+    CatalogRow catalogRow(StateQueries queries, UUID piece) {
         try {
-            return peers.catalogRow(lookup, piece);
+            return rpcClients.catalogRow(queries, piece);
         } catch (RemoteException e) {
-            throw unavailable("The catalog did not answer for backup " + piece, e);
+            throw toApiException("The catalog did not answer for backup " + piece, e);
         }
     }
 
     /** Converts a failed RPC to an API error. */
-    static ApiException unavailable(String what, RemoteException e) {
+    static ApiException toApiException(String what, RemoteException e) {
         return switch (e) {
             case RemoteException.Refused refused ->
                     new ApiException(
@@ -333,9 +339,9 @@ final class PieceService {
     }
 
     /** Returns the matching rows from the active site's catalogs, or from their replicas. */
-    List<CatalogRow> known(StateQueries lookup, CatalogFilter filter) {
-        return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
-                .known(filter, Integer.MAX_VALUE)
+    List<CatalogRow> availableRows(StateQueries queries, CatalogFilter filter) {
+        return new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site())
+                .newestAvailable(filter, Integer.MAX_VALUE)
                 .rows();
     }
 }

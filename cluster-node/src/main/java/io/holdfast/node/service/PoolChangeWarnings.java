@@ -25,10 +25,10 @@ final class PoolChangeWarnings {
                             .flatMap(one -> one.storages().stream())
                             .toList();
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                List<String> named = at(after, site, device.storages());
-                if (!named.equals(at(after, site, old))) {
-                    after.at(device.storage(), site)
-                            .flatMap(pool -> note(site, members(before, pool), named))
+                List<String> configured = nodesAt(after, site, device.storages());
+                if (!configured.equals(nodesAt(after, site, old))) {
+                    after.addressAt(device.storage(), site)
+                            .flatMap(pool -> warning(site, members(before, pool), configured))
                             .ifPresent(note -> lines.add("Device " + device.name() + ": " + note));
                 }
             }
@@ -36,33 +36,35 @@ final class PoolChangeWarnings {
         return lines;
     }
 
-    private static Optional<String> note(Site site, List<String> members, List<String> named) {
-        List<String> left = members.stream().filter(node -> !named.contains(node)).toList();
+    private static Optional<String> warning(
+            Site site, List<String> members, List<String> configured) {
+        List<String> left = members.stream().filter(node -> !configured.contains(node)).toList();
         if (left.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(
-                named.isEmpty()
+                configured.isEmpty()
                         ? "no node of site %s is named, so the pool there is unchanged, with %s. To change it, name the members that it should have."
                                 .formatted(site.word(), String.join(", ", members))
                         : "the pool of site %s loses %s, and all its backups will be on %s. --storages names every member, also those that stay."
                                 .formatted(
                                         site.word(),
                                         String.join(", ", left),
-                                        String.join(", ", named)));
+                                        String.join(", ", configured)));
     }
 
-    private static List<String> at(StateQueries record, Site site, List<String> nodes) {
+    private static List<String> nodesAt(StateQueries queries, Site site, List<String> nodes) {
         return nodes.stream()
-                .filter(node -> record.mbr().siteOf(node).equals(Optional.of(site)))
+                .filter(node -> queries.mbr().siteOf(node).equals(Optional.of(site)))
                 .toList();
     }
 
     /** Returns the pool's target members, or the node of a storage that is not a pool. */
-    private static List<String> members(StateQueries record, Endpoint storage) {
-        return PoolQueries.at(record.state(), storage)
+    private static List<String> members(StateQueries queries, Endpoint storage) {
+        return PoolQueries.poolAt(queries.state(), storage)
                 .map(pool -> pool.goal().members().stream().map(PoolMap.Member::node).toList())
                 .orElseGet(() ->
-                        record.mbr().nodeAt(storage.host()).map(NodeAddress::id).stream().toList());
+                        queries.mbr().nodeAt(storage.host()).map(NodeAddress::id).stream()
+                                .toList());
     }
 }

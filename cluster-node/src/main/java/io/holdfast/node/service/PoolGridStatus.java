@@ -31,9 +31,9 @@ record PoolGridStatus(
     private static final int MAX_TASKS = 8;
 
     /** Queries all members in parallel without blocking. */
-    static PoolGridStatus ask(
-            ClusterState state, NodeRpcClients peers, Duration limit, Executor threads) {
-        List<PoolResource> pools = withGrid(PoolQueries.of(state));
+    static PoolGridStatus query(
+            ClusterState state, NodeRpcClients rpcClients, Duration timeout, Executor executor) {
+        List<PoolResource> pools = withGrid(PoolQueries.all(state));
         Map<Endpoint, CompletableFuture<Optional<StandingReply>>> reports = new HashMap<>();
         pools.stream()
                 .flatMap(pool -> pool.members().stream())
@@ -42,7 +42,7 @@ record PoolGridStatus(
                         reports.put(
                                 at,
                                 CompletableFuture.supplyAsync(
-                                        () -> report(peers, at, limit), threads)));
+                                        () -> report(rpcClients, at, timeout), executor)));
         return new PoolGridStatus(pools, reports);
     }
 
@@ -51,15 +51,15 @@ record PoolGridStatus(
     }
 
     private static Optional<StandingReply> report(
-            NodeRpcClients peers, Endpoint at, Duration limit) {
+            NodeRpcClients rpcClients, Endpoint at, Duration timeout) {
         try {
-            return Optional.of(peers.member(at).report(limit));
+            return Optional.of(rpcClients.poolMember(at).report(timeout));
         } catch (RemoteException e) {
             return Optional.empty();
         }
     }
 
-    private Optional<StandingReply> of(PoolMap.Member member) {
+    private Optional<StandingReply> reportOf(PoolMap.Member member) {
         return Optional.ofNullable(reports.get(member.endpoint())).flatMap(CompletableFuture::join);
     }
 
@@ -70,15 +70,15 @@ record PoolGridStatus(
     }
 
     /** Adds grid membership and tasks to a store's status. Blocks until its pool's reports have arrived. */
-    StatusView.Store shown(StatusView.Store store) {
+    StatusView.Store withGridStatus(StatusView.Store store) {
         for (PoolResource pool : pools) {
             Optional<PoolMap.Member> member = member(pool, store);
             if (member.isPresent()) {
                 List<StandingReply> all =
-                        pool.members().stream().flatMap(one -> of(one).stream()).toList();
+                        pool.members().stream().flatMap(one -> reportOf(one).stream()).toList();
                 return store.inPool(
                         PoolTopology.grid(all).contains(member.get().node()),
-                        of(member.get())
+                        reportOf(member.get())
                                 .filter(StandingReply::hasGrid)
                                 .map(PoolGridStatus::tasks)
                                 .orElse(null));

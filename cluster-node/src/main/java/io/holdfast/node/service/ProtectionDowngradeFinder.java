@@ -25,23 +25,23 @@ import java.util.stream.Stream;
 
 /** Finds the changes to the resource DB that reduce protection without losing anything at once. Pure. */
 final class ProtectionDowngradeFinder {
-    private static final Set<String> EVERYTHING = Set.of("*", "**", "/*", "/**", "**/*");
+    private static final Set<String> MATCH_ALL_PATTERNS = Set.of("*", "**", "/*", "/**", "**/*");
 
     private ProtectionDowngradeFinder() {}
 
     /** Returns one sentence per kind of downgrade, regardless of how many clients it affects. */
     static List<String> of(StateQueries before, StateQueries after) {
         Map<String, List<String>> clients = new LinkedHashMap<>();
-        Set<String> had = MethodPushService.available(before.state());
-        Set<String> has = MethodPushService.available(after.state());
+        Set<String> had = MethodPushService.availableMethods(before.state());
+        Set<String> has = MethodPushService.availableMethods(after.state());
         for (Client now : after.clients()) {
             Optional<Client> old = before.client(now.id());
-            List<String> lacked = old.map(was -> lacking(was, had)).orElse(List.of());
+            List<String> lacked = old.map(was -> missingMethods(was, had)).orElse(List.of());
             Stream.concat(
                             old.stream().flatMap(was -> of(before, was, after, now).stream()),
-                            lacking(now, has).stream()
+                            missingMethods(now, has).stream()
                                     .filter(method -> !lacked.contains(method))
-                                    .map(ProtectionDowngradeFinder::noMethod))
+                                    .map(ProtectionDowngradeFinder::missingMethodWarning))
                     .forEach(what ->
                             clients.computeIfAbsent(what, _ -> new ArrayList<>())
                                     .add(now.view().name()));
@@ -55,23 +55,23 @@ final class ProtectionDowngradeFinder {
                                 + ": "
                                 + what
                                 + "."));
-        Set<String> unserved = unserved(after);
-        unserved.removeAll(unserved(before));
+        Set<String> unserved = unservedAddresses(after);
+        unserved.removeAll(unservedAddresses(before));
         lines.addAll(unserved);
-        Set<String> unowned = unowned(after, after);
-        unowned.removeAll(unowned(before, after));
+        Set<String> unowned = unknownOwnerWarnings(after, after);
+        unowned.removeAll(unknownOwnerWarnings(before, after));
         lines.addAll(unowned);
         return lines;
     }
 
     /** Returns the methods of a client's sources that are neither built in nor available as packages. */
-    private static List<String> lacking(Client client, Set<String> available) {
+    private static List<String> missingMethods(Client client, Set<String> available) {
         return client.view().isDevice() || client.view().retired()
                 ? List.of()
                 : client.view().methods().stream().filter(m -> !available.contains(m)).toList();
     }
 
-    private static String noMethod(String method) {
+    private static String missingMethodWarning(String method) {
         return "method '%s' is neither built in (%s) nor in the repository, so its source will fail. Correct the name, or add the method's package"
                 .formatted(method, String.join(", ", Source.BUILT_IN));
     }
@@ -80,8 +80,8 @@ final class ProtectionDowngradeFinder {
      * Warns about owner and user names that match nobody, usually typos. If no owners are defined, a client's owner is only a
      * label.
      */
-    private static Set<String> unowned(StateQueries record, StateQueries after) {
-        ClusterState state = record.state();
+    private static Set<String> unknownOwnerWarnings(StateQueries queries, StateQueries after) {
+        ClusterState state = queries.state();
         Set<String> lines = new TreeSet<>();
         if (after.state().resources(Resource.Type.OWNER).isEmpty()) {
             return lines;
@@ -89,7 +89,7 @@ final class ProtectionDowngradeFinder {
         for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
             OwnerResource owner = ClientOwnership.read(one);
             owner.people().stream()
-                    .filter(person -> ClientOwnership.account(state, person).isEmpty())
+                    .filter(person -> ClientOwnership.ownerAccount(state, person).isEmpty())
                     .forEach(person ->
                             lines.add(
                                     "Owner "
@@ -98,7 +98,7 @@ final class ProtectionDowngradeFinder {
                                             + person
                                             + " is not a user of the role data-owner, and cannot sign in for it."));
         }
-        for (Client client : record.clients()) {
+        for (Client client : queries.clients()) {
             if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
                 lines.add(
                         "Client "
@@ -146,25 +146,25 @@ final class ProtectionDowngradeFinder {
 
     private static boolean excludesAll(Client client) {
         List<String> patterns = client.view().rules().exclude();
-        return patterns.stream().anyMatch(EVERYTHING::contains)
+        return patterns.stream().anyMatch(MATCH_ALL_PATTERNS::contains)
                 && patterns.stream().noneMatch(p -> p.startsWith("!"));
     }
 
     /** Warns about storages and catalogs at whose address no node has the required role. */
-    private static Set<String> unserved(StateQueries record) {
+    private static Set<String> unservedAddresses(StateQueries queries) {
         Set<String> lines = new TreeSet<>();
-        record.devices()
+        queries.devices()
                 .forEach(d ->
-                        unserved(
-                                record,
+                        addIfUnserved(
+                                queries,
                                 d.storage(),
                                 NodeConfig.STORAGE,
                                 "Device " + d.name(),
                                 lines));
-        record.catalogs()
+        queries.catalogs()
                 .forEach(c ->
-                        unserved(
-                                record,
+                        addIfUnserved(
+                                queries,
                                 c.address(),
                                 NodeConfig.CATALOG_SERVER,
                                 "Catalog " + c.name(),
@@ -173,17 +173,18 @@ final class ProtectionDowngradeFinder {
     }
 
     /** Any node can serve a catalog that the cluster state assigns to it. */
-    private static boolean serves(NodeAddress node, String role) {
+    private static boolean canServe(NodeAddress node, String role) {
         return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
     }
 
-    private static void unserved(
-            StateQueries record, Endpoint logical, String role, String what, Set<String> lines) {
+    private static void addIfUnserved(
+            StateQueries queries, Endpoint logical, String role, String what, Set<String> lines) {
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
-            record.at(logical, site)
+            queries.addressAt(logical, site)
                     .filter(at ->
-                            record.mbr().nodes(site).stream()
-                                    .noneMatch(n -> n.host().equals(at.host()) && serves(n, role)))
+                            queries.mbr().nodes(site).stream()
+                                    .noneMatch(
+                                            n -> n.host().equals(at.host()) && canServe(n, role)))
                     .ifPresent(at ->
                             lines.add(
                                     "%s: site %s has no %s at %s, so no backup gets there."

@@ -51,46 +51,46 @@ import org.jspecify.annotations.Nullable;
 /** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
 final class ResourceService {
     /** Caches the views of one resource type until a resource of that type changes. */
-    private static final DerivedValueCache.Key<List<ResourceView>> VIEWS =
+    private static final DerivedValueCache.Key<List<ResourceView>> VIEWS_CACHE_KEY =
             new DerivedValueCache.Key<>();
 
     /** The forecast of a retention change lists the backups that would expire within this period. */
-    private static final Duration AHEAD = Duration.ofDays(7);
+    private static final Duration FORECAST_HORIZON = Duration.ofDays(7);
 
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final GcCoordinator gc;
     private final Predicate<Resource> hasPieces;
     private final Predicate<DomainKeyResource> isSigned;
     private final InstantSource clock;
 
     /** Adds to a client's view what only the leader's memory has. */
-    private final UnaryOperator<ClientView> live;
+    private final UnaryOperator<ClientView> withLiveStatus;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
     ResourceService(
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             GcCoordinator gc,
             Predicate<Resource> hasPieces,
             Predicate<DomainKeyResource> isSigned,
             InstantSource clock,
-            UnaryOperator<ClientView> live) {
+            UnaryOperator<ClientView> withLiveStatus) {
         this.isSigned = isSigned;
-        this.log = log;
+        this.stateStore = stateStore;
         this.gc = gc;
         this.hasPieces = hasPieces;
         this.clock = clock;
-        this.live = live;
+        this.withLiveStatus = withLiveStatus;
     }
 
     /** Returns the resources, sorted by type and name. */
     List<ResourceView> resources(@Nullable String type) {
-        ClusterState state = log.state();
+        ClusterState state = stateStore.state();
         try {
             if (type == null) {
                 return views(state.resources());
             }
             var ofType = state.resources(ResourceView.typeOf(type));
-            return ofType.derived().get(VIEWS, () -> views(ofType));
+            return ofType.derived().get(VIEWS_CACHE_KEY, () -> views(ofType));
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
@@ -106,37 +106,40 @@ final class ResourceService {
     }
 
     List<ClientView> clients() {
-        return BackupFreshness.clients(StateQueries.in(log.state()), clock.instant()).stream()
-                .map(live)
+        return BackupFreshness.clients(StateQueries.of(stateStore.state()), clock.instant())
+                .stream()
+                .map(withLiveStatus)
                 .toList();
     }
 
     ResourceView put(ResourceView view) {
-        Resource resource = new ClientRenames(log.state()).checked(checked(view));
-        requireOwnAddress(log.state(), resource);
-        requireOwnSyntax(log.state(), resource);
-        requireKeyRules(log.state(), resource);
+        Resource resource = new ClientRenames(stateStore.state()).prepareWrite(validate(view));
+        requireUniqueCatalogAddress(stateStore.state(), resource);
+        requireValidClientSyntax(stateStore.state(), resource);
+        requireKeyRules(stateStore.state(), resource);
         if (resource.type() == Resource.Type.DEVICE) {
-            PoolQueries.requirePossible(StateQueries.in(log.state()), DeviceResource.of(resource));
+            PoolQueries.requireValid(
+                    StateQueries.of(stateStore.state()), DeviceResource.of(resource));
         }
         if (resource.type() == Resource.Type.CLIENT) {
-            ClusterState now = log.state();
+            ClusterState now = stateStore.state();
             new AgentAddressCheck(now)
-                    .taken(stored(now, resource.id()), resource)
+                    .findConflict(findResource(now, resource.id()), resource)
                     .ifPresent(taken -> {
                         throw new ApiException(
                                 ApiException.Kind.REFUSED,
                                 "Refused client '" + resource.name() + "': " + taken,
-                                AgentAddressCheck.NEXT);
+                                AgentAddressCheck.CONFLICT_HINT);
                     });
         }
-        AddressChainCheck.require(log.state(), resource);
-        return PendingDomainMoves.releaseWritten(log, List.of(write(resource, view.version())))
+        AddressChainCheck.check(stateStore.state(), resource);
+        return PendingDomainMoves.releaseWritten(
+                        stateStore, List.of(write(resource, view.version())))
                 .getFirst();
     }
 
     /** Two catalogs in one local database would share a position in DR's outbox, and each would skip the other's rows. */
-    private static void requireOwnAddress(ClusterState state, Resource resource) {
+    private static void requireUniqueCatalogAddress(ClusterState state, Resource resource) {
         if (resource.type() != Resource.Type.CATALOG) {
             return;
         }
@@ -158,13 +161,13 @@ final class ResourceService {
     /** Validates a write that is submitted without going through this class. */
     void requireAllowed(StateCommand command) {
         if (command instanceof StateCommand.PutResource put) {
-            requireKeyRules(log.state(), put.resource());
-            AddressChainCheck.require(log.state(), put.resource());
+            requireKeyRules(stateStore.state(), put.resource());
+            AddressChainCheck.check(stateStore.state(), put.resource());
         } else if (command instanceof StateCommand.DeleteResource delete) {
             requireNoPieces(delete.id());
-            stored(log.state(), delete.id())
+            findResource(stateStore.state(), delete.id())
                     .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
-                    .ifPresent(this::requireUnneededKey);
+                    .ifPresent(this::requireDeletableKey);
         }
     }
 
@@ -176,7 +179,7 @@ final class ResourceService {
         try {
             refusal =
                     DomainKeyRules.refusal(
-                            stored(state, resource.id())
+                            findResource(state, resource.id())
                                     .filter(old -> old.type() == resource.type())
                                     .map(DomainKeyResource::of),
                             DomainKeyResource.of(resource),
@@ -197,24 +200,25 @@ final class ResourceService {
         }
     }
 
-    private static Optional<Resource> stored(ClusterState state, UUID id) {
+    private static Optional<Resource> findResource(ClusterState state, UUID id) {
         return state.resource(id).map(VersionedResource::resource);
     }
 
     private ResourceView write(Resource resource, long version) {
-        CommandReply reply = log.submit(new StateCommand.PutResource(resource, version)).reply();
+        CommandReply reply =
+                stateStore.submit(new StateCommand.PutResource(resource, version)).reply();
         return ResourceView.of(
                 resource, reply instanceof CommandReply.Done done ? done.version() : -1);
     }
 
     UUID delete(UUID id) {
-        requireUnneeded(id);
-        log.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
+        requireDeletable(id);
+        stateStore.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
         return id;
     }
 
     /** Parses and validates every field, and returns the resource to store. */
-    static Resource checked(ResourceView view) {
+    static Resource validate(ResourceView view) {
         try {
             Resource resource = view.toResource();
             if (resource.type() == Resource.Type.REVOCATION) {
@@ -236,7 +240,7 @@ final class ResourceService {
                         "Refused: verdicts are signed by data owners, and their notes have their own commands",
                         "See: holdfast owner --help");
             }
-            requireNotTheLeaders(resource);
+            requireNotLeaderManaged(resource);
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SsoConfig.of(resource.info());
             }
@@ -249,7 +253,7 @@ final class ResourceService {
             }
             Resource read = ResourceFields.canonical(resource);
             if (read.type() == Resource.Type.CLIENT) {
-                requirePatterns(ClientResource.of(read));
+                requireValidExcludes(ClientResource.of(read));
                 var _ = DedupDomainMoveFields.move(read).map(DomainMoveOrderCrypto::terms);
             }
             // Older nodes read only the canonical form of what people type.
@@ -262,7 +266,7 @@ final class ResourceService {
         }
     }
 
-    private static void requireNotTheLeaders(Resource resource) {
+    private static void requireNotLeaderManaged(Resource resource) {
         if (resource.type() == Resource.Type.POOL) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -277,25 +281,25 @@ final class ResourceService {
         }
     }
 
-    private static void requireOwnSyntax(ClusterState state, Resource resource) {
+    private static void requireValidClientSyntax(ClusterState state, Resource resource) {
         if (resource.type() == Resource.Type.CLIENT) {
             ClientResource client = ClientResource.of(resource);
             Optional<ClientResource> before =
-                    StateQueries.in(state).client(resource.id()).map(old -> old.view());
-            ExcludePatternCheck.require(
+                    StateQueries.of(state).client(resource.id()).map(old -> old.view());
+            ExcludePatternCheck.check(
                     resource.name(),
                     client.rules().exclude(),
                     before.map(old -> old.rules().exclude()).orElse(List.of()));
-            DatabaseSourceCheck.require(
+            DatabaseSourceCheck.check(
                     resource.name(),
                     client.sources(),
                     before.map(ClientResource::sources).orElse(List.of()),
-                    MethodPushService.packaged(state));
+                    MethodPushService.packagedMethods(state));
         }
     }
 
     /** Rejects invalid exclude patterns now, since the agent would otherwise fail every backup. */
-    private static void requirePatterns(ClientResource client) {
+    private static void requireValidExcludes(ClientResource client) {
         try {
             var _ =
                     new FileScanner(FileScanner.Rules.of(client.rules().exclude()))
@@ -308,13 +312,13 @@ final class ResourceService {
         }
     }
 
-    private void requireUnneeded(UUID id) {
+    private void requireDeletable(UUID id) {
         requireNoPieces(id);
-        stored(log.state(), id)
+        findResource(stateStore.state(), id)
                 .filter(r -> r.type() == Resource.Type.DOMAIN_KEY)
-                .ifPresent(this::requireUnneededKey);
-        stored(log.state(), id).ifPresent(ResourceService::requireNotTheLeaders);
-        if (RestoreTestVerdicts.isEvidence(log.state(), id)) {
+                .ifPresent(this::requireDeletableKey);
+        findResource(stateStore.state(), id).ifPresent(ResourceService::requireNotLeaderManaged);
+        if (RestoreTestVerdicts.isEvidence(stateStore.state(), id)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused: a verdict stays as long as its client does",
@@ -322,7 +326,7 @@ final class ResourceService {
         }
     }
 
-    private void requireUnneededKey(Resource key) {
+    private void requireDeletableKey(Resource key) {
         if (KeyringSlots.keyring(DomainKeyResource.of(key)).isPresent()) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -330,7 +334,7 @@ final class ResourceService {
                     "See: holdfast key passphrase list");
         }
         UUID domain = DomainKeyResource.of(key).domain();
-        for (VersionedResource client : log.state().resources(Resource.Type.CLIENT)) {
+        for (VersionedResource client : stateStore.state().resources(Resource.Type.CLIENT)) {
             if (DedupDomainMoveFields.hasLeft(client.resource(), domain)
                     || mayAwaitRotation(client.resource(), key)) {
                 throw new ApiException(
@@ -349,7 +353,7 @@ final class ResourceService {
     private boolean mayAwaitRotation(Resource client, Resource retired) {
         return BackupFreshness.addedMicros(client.id()) <= BackupFreshness.addedMicros(retired.id())
                 && RetiredDomainKeys.successor(retired)
-                        .flatMap(id -> stored(log.state(), id))
+                        .flatMap(id -> findResource(stateStore.state(), id))
                         .map(DomainKeyResource::of)
                         .filter(next ->
                                 next.name().equals(ClientResource.of(client).domainKey())
@@ -359,9 +363,9 @@ final class ResourceService {
 
     /** Checks the catalogs, because the cluster state does not keep old jobs. */
     private void requireNoPieces(UUID id) {
-        StateQueries record = StateQueries.in(log.state());
-        record.client(id)
-                .filter(_ -> stored(record.state(), id).filter(hasPieces).isPresent())
+        StateQueries queries = StateQueries.of(stateStore.state());
+        queries.client(id)
+                .filter(_ -> findResource(queries.state(), id).filter(hasPieces).isPresent())
                 .ifPresent(client -> {
                     String name = client.view().name();
                     throw new ApiException(
@@ -371,7 +375,7 @@ final class ResourceService {
                                     + "' cannot be removed: its backups need it until they have expired",
                             "Retire it: holdfast client retire " + name);
                 });
-        stored(record.state(), id)
+        findResource(queries.state(), id)
                 .filter(r -> r.type() == Resource.Type.CATALOG && hasPieces.test(r))
                 .ifPresent(catalog -> {
                     throw new ApiException(
@@ -387,7 +391,7 @@ final class ResourceService {
 
     /** Makes all changes, or none when one would be refused. */
     List<ResourceView> change(Requests.Changes changes) {
-        Tried tried = tryOut(log.state(), changes);
+        Tried tried = dryRun(stateStore.state(), changes);
         if (!tried.refused().isEmpty()) {
             ForecastView.Refusal first = tried.refused().getFirst();
             throw new ApiException(
@@ -395,53 +399,53 @@ final class ResourceService {
                     "Nothing was changed. " + first.resource() + ": " + first.message(),
                     first.next());
         }
-        ClientRenames renames = new ClientRenames(log.state());
+        ClientRenames renames = new ClientRenames(stateStore.state());
         List<StateCommand.PutResource> puts =
                 changes.put().stream()
                         .map(v ->
                                 new StateCommand.PutResource(
-                                        renames.checked(checked(v)), v.version()))
+                                        renames.prepareWrite(validate(v)), v.version()))
                         .toList();
-        puts.forEach(log.oldNodes()::requireKnown);
+        puts.forEach(stateStore.versionGuard()::requireSupported);
         List<ResourceView> written =
                 puts.stream().map(put -> write(put.resource(), put.expectedVersion())).toList();
         changes.delete().forEach(this::delete);
-        return PendingDomainMoves.releaseWritten(log, written);
+        return PendingDomainMoves.releaseWritten(stateStore, written);
     }
 
     ForecastView forecast(Requests.Changes changes) {
-        ClusterState now = log.state();
-        Tried tried = tryOut(now, changes);
-        StateQueries before = StateQueries.in(now);
-        StateQueries after = StateQueries.in(tried.state());
+        ClusterState now = stateStore.state();
+        Tried tried = dryRun(now, changes);
+        StateQueries before = StateQueries.of(now);
+        StateQueries after = StateQueries.of(tried.state());
         return new ForecastView(
                 tried.refused(),
-                isKeptOtherwise(before, after)
-                        ? ChangeImpactAnalyzer.ending(
-                                gc.retention(now, AHEAD).pieces(),
-                                gc.retention(tried.state(), AHEAD).pieces())
+                hasRetentionChanged(before, after)
+                        ? ChangeImpactAnalyzer.newlyExpiring(
+                                gc.retentionView(now, FORECAST_HORIZON).pieces(),
+                                gc.retentionView(tried.state(), FORECAST_HORIZON).pieces())
                         : List.of(),
-                ChangeImpactAnalyzer.stopped(before, after),
-                ChangeImpactAnalyzer.unreachable(before, after),
-                ChangeImpactAnalyzer.dropped(before, after),
-                ChangeImpactAnalyzer.locked(before, after),
+                ChangeImpactAnalyzer.unscheduledClients(before, after),
+                ChangeImpactAnalyzer.newlyUnreachable(before, after),
+                ChangeImpactAnalyzer.droppedSources(before, after),
+                ChangeImpactAnalyzer.extendedLocks(before, after),
                 Stream.of(
-                                ChangeImpactAnalyzer.unbounded(before, after).stream(),
+                                ChangeImpactAnalyzer.missingQuotaWarning(before, after).stream(),
                                 ProtectionDowngradeFinder.of(before, after).stream(),
                                 PoolChangeWarnings.of(before, after).stream())
                         .flatMap(lines -> lines)
                         .toList());
     }
 
-    private static boolean isKeptOtherwise(StateQueries before, StateQueries after) {
+    private static boolean hasRetentionChanged(StateQueries before, StateQueries after) {
         return before.clients().stream()
-                .anyMatch(c -> !before.keeping(c.id()).equals(after.keeping(c.id())));
+                .anyMatch(c -> !before.retentionOf(c.id()).equals(after.retentionOf(c.id())));
     }
 
     private record Tried(ClusterState state, List<ForecastView.Refusal> refused) {}
 
     /** Applies the changes to a copy of the cluster state, and collects the refusals. */
-    private Tried tryOut(ClusterState now, Requests.Changes changes) {
+    private Tried dryRun(ClusterState now, Requests.Changes changes) {
         if (changes.put().size() + changes.delete().size() > Requests.MOST_CHANGES) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -454,11 +458,11 @@ final class ResourceService {
         for (ResourceView view : changes.put()) {
             String what = view.type() + " " + view.name();
             try {
-                Resource next = renames.checked(checked(view));
-                requireOwnAddress(trial.state(), next);
-                requireOwnSyntax(now, next);
+                Resource next = renames.prepareWrite(validate(view));
+                requireUniqueCatalogAddress(trial.state(), next);
+                requireValidClientSyntax(now, next);
                 requireKeyRules(trial.state(), next);
-                trial.take(what, new StateCommand.PutResource(next, view.version()), refused);
+                trial.apply(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(
                         new ForecastView.Refusal(what, String.valueOf(e.getMessage()), e.next()));
@@ -473,8 +477,8 @@ final class ResourceService {
         for (UUID id : changes.delete()) {
             String what = names.getOrDefault(id, id.toString());
             try {
-                requireUnneeded(id);
-                trial.take(
+                requireDeletable(id);
+                trial.apply(
                         what,
                         new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION),
                         refused);
@@ -485,14 +489,14 @@ final class ResourceService {
         }
         AgentAddressCheck agents = new AgentAddressCheck(trial.state());
         for (ResourceView view : changes.put()) {
-            stored(trial.state(), view.id())
-                    .flatMap(next -> agents.taken(stored(now, view.id()), next))
+            findResource(trial.state(), view.id())
+                    .flatMap(next -> agents.findConflict(findResource(now, view.id()), next))
                     .ifPresent(taken ->
                             refused.add(
                                     new ForecastView.Refusal(
                                             view.type() + " " + view.name(),
                                             taken,
-                                            AgentAddressCheck.NEXT)));
+                                            AgentAddressCheck.CONFLICT_HINT)));
         }
         AddressChainCheck.refusal(now, trial.state()).ifPresent(refused::add);
         return new Tried(trial.state(), refused);

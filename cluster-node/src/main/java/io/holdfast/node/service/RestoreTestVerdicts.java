@@ -43,41 +43,41 @@ import org.jspecify.annotations.Nullable;
  * first. Thread-safe.
  */
 final class RestoreTestVerdicts {
-    static final String PATH = "/api/v1/owners/verdicts";
+    static final String API_PATH = "/api/v1/owners/verdicts";
 
     /** Older verdicts remain in the audit log. */
-    static final int OF_A_CLIENT = 20;
+    static final int MAX_PER_CLIENT = 20;
 
     /** Cluster-wide limit, not counting each client's newest verdict. Each takes about 3 kB of memory on every node. */
-    static final int OLDER = 4_000;
+    static final int MAX_OLDER_VERDICTS = 4_000;
 
-    private static final Duration REMINDER = Duration.ofDays(14);
-    private static final String STATEMENT = "statement";
-    private static final String SATISFIED = "satisfied";
+    private static final Duration REMINDER_LEAD_TIME = Duration.ofDays(14);
+    private static final String STATEMENT_KEY = "statement";
+    private static final String SATISFIED_KEY = "satisfied";
 
     private final TlsMaterial tls;
 
     /** Keyed by resource instance, so a changed resource is verified again. */
-    private final WeakMemoizer<Resource, OwnerApi.Verdict> checked = new WeakMemoizer<>();
+    private final WeakMemoizer<Resource, OwnerApi.Verdict> verifiedCache = new WeakMemoizer<>();
 
     RestoreTestVerdicts(TlsMaterial tls) {
         this.tls = tls;
     }
 
     /** Returns how long a positive verdict is valid, counted from its test. */
-    static Duration life(ClientResource client) {
+    static Duration validity(ClientResource client) {
         return Duration.ofDays(client.critical() ? 90 : 365);
     }
 
-    static Moment until(long beganMicros, ClientResource client) {
-        return Moment.of(beganMicros + life(client).toNanos() / 1000);
+    static Moment expiresAt(long beganMicros, ClientResource client) {
+        return Moment.of(beganMicros + validity(client).toNanos() / 1000);
     }
 
-    static Resource resource(OwnerApi.Judgement judgement, SignedRequest signed) {
+    static Resource toResource(OwnerApi.Judgement judgement, SignedRequest signed) {
         OwnerApi.RestoreTest test = judgement.test();
         Map<String, String> info = new HashMap<>(signed.headers());
-        info.put(STATEMENT, new String(signed.body(), StandardCharsets.UTF_8));
-        info.put(SATISFIED, Boolean.toString(judgement.satisfied()));
+        info.put(STATEMENT_KEY, new String(signed.body(), StandardCharsets.UTF_8));
+        info.put(SATISFIED_KEY, Boolean.toString(judgement.satisfied()));
         return new Resource(
                 test.job(),
                 "",
@@ -116,27 +116,27 @@ final class RestoreTestVerdicts {
      * Whether a restore test is due: the client was never tested, or its positive verdict expires soon or covers another
      * source. Does not verify signatures.
      */
-    static boolean isDue(ClusterState state, StateQueries.Client client, Instant now) {
+    static boolean isTestDue(ClusterState state, StateQueries.Client client, Instant now) {
         List<Resource> all = of(state, client.id());
         if (all.isEmpty()) {
             return true;
         }
         Resource newest = all.getLast();
-        return isGood(newest)
-                && (endsSoon(newest, client.view(), now)
+        return isSatisfied(newest)
+                && (expiresSoon(newest, client.view(), now)
                         || !newest.info()
-                                .getOrDefault(STATEMENT, "")
+                                .getOrDefault(STATEMENT_KEY, "")
                                 .contains(
                                         "\"source\":" + ApiJson.print(client.view().sourcePath())));
     }
 
-    static boolean isGood(Resource verdict) {
-        return Boolean.parseBoolean(verdict.info().get(SATISFIED));
+    static boolean isSatisfied(Resource verdict) {
+        return Boolean.parseBoolean(verdict.info().get(SATISFIED_KEY));
     }
 
-    private static boolean endsSoon(Resource verdict, ClientResource client, Instant now) {
-        return until(beganMicros(verdict), client).micros()
-                < now.plus(REMINDER).toEpochMilli() * 1000;
+    private static boolean expiresSoon(Resource verdict, ClientResource client, Instant now) {
+        return expiresAt(beganMicros(verdict), client).micros()
+                < now.plus(REMINDER_LEAD_TIME).toEpochMilli() * 1000;
     }
 
     /**
@@ -147,7 +147,7 @@ final class RestoreTestVerdicts {
         return state.resource(id)
                 .map(VersionedResource::resource)
                 .filter(resource -> resource.type() == Resource.Type.VERDICT)
-                .flatMap(verdict -> StateQueries.uuid(client(verdict)))
+                .flatMap(verdict -> StateQueries.parseUuid(client(verdict)))
                 .flatMap(state::resource)
                 .isPresent();
     }
@@ -161,22 +161,22 @@ final class RestoreTestVerdicts {
         List<Resource> surplus = new ArrayList<>();
         List<Resource> older = new ArrayList<>();
         for (List<Resource> own : byClient(state).values()) {
-            int first = Math.max(0, own.size() - OF_A_CLIENT);
+            int first = Math.max(0, own.size() - MAX_PER_CLIENT);
             surplus.addAll(own.subList(0, first));
             older.addAll(own.subList(first, own.size() - 1));
         }
         older.sort(Comparator.comparingLong(RestoreTestVerdicts::beganMicros));
-        surplus.addAll(older.subList(0, Math.max(0, older.size() - OLDER)));
+        surplus.addAll(older.subList(0, Math.max(0, older.size() - MAX_OLDER_VERDICTS)));
         return surplus;
     }
 
     /** Returns health facts for negative verdicts and for positive ones that expire soon. */
-    static Stream<HealthChecks.Fact> facts(ClusterState state, Instant now) {
+    static Stream<HealthChecks.Fact> healthFacts(ClusterState state, Instant now) {
         return byClient(state).entrySet().stream()
                 .sorted(Map.Entry.comparingByKey())
                 .flatMap(own ->
-                        StateQueries.uuid(own.getKey())
-                                .flatMap(id -> StateQueries.in(state).client(id))
+                        StateQueries.parseUuid(own.getKey())
+                                .flatMap(id -> StateQueries.of(state).client(id))
                                 .map(StateQueries.Client::view)
                                 .filter(client -> !client.retired())
                                 .flatMap(client -> fact(client, own.getValue().getLast(), now))
@@ -185,19 +185,19 @@ final class RestoreTestVerdicts {
 
     private static Optional<HealthChecks.Fact> fact(
             ClientResource client, Resource newest, Instant now) {
-        if (!isGood(newest)) {
+        if (!isSatisfied(newest)) {
             return Optional.of(
                     new HealthChecks.Fact.OfOwners(
                             OwnerHealthChecks.Topic.NOT_CERTIFIED,
                             client.name(),
                             beganMicros(newest)));
         }
-        return endsSoon(newest, client, now)
+        return expiresSoon(newest, client, now)
                 ? Optional.of(
                         new HealthChecks.Fact.OfOwners(
                                 OwnerHealthChecks.Topic.TEST_DUE,
                                 client.name(),
-                                until(beganMicros(newest), client).micros()))
+                                expiresAt(beganMicros(newest), client).micros()))
                 : Optional.empty();
     }
 
@@ -206,20 +206,20 @@ final class RestoreTestVerdicts {
      *
      * @return the number newly verified; less than {@code limit} if none are left
      */
-    int checkAhead(ClusterState state, int most) {
+    int preverify(ClusterState state, int limit) {
         List<Resource> done = new ArrayList<>();
         for (List<Resource> own : byClient(state).values()) {
-            if (done.size() == most) {
+            if (done.size() == limit) {
                 break;
             }
             try {
                 var _ =
-                        checked.of(
+                        verifiedCache.of(
                                 own.getLast(),
                                 verdict -> {
-                                    OwnerApi.Verdict said = withoutProof(verdict);
+                                    OwnerApi.Verdict summary = withoutProof(verdict);
                                     done.add(verdict);
-                                    return said;
+                                    return summary;
                                 });
             } catch (ApiException e) {
                 // An unreadable verdict is reported when it is requested.
@@ -229,8 +229,8 @@ final class RestoreTestVerdicts {
     }
 
     /** Returns the verified verdict without its proof. Cached. */
-    OwnerApi.Verdict brief(Resource verdict) {
-        return checked.of(verdict, this::withoutProof);
+    OwnerApi.Verdict summary(Resource verdict) {
+        return verifiedCache.of(verdict, this::withoutProof);
     }
 
     private OwnerApi.Verdict withoutProof(Resource verdict) {
@@ -240,12 +240,12 @@ final class RestoreTestVerdicts {
 
     /** Parses and verifies a verdict, including its proof, which is too large to cache. */
     OwnerApi.Verdict read(Resource verdict) {
-        String statement = verdict.info().getOrDefault(STATEMENT, "");
+        String statement = verdict.info().getOrDefault(STATEMENT_KEY, "");
         try {
             SignedRequest signed =
                     SignedRequest.read(
                                     "POST",
-                                    PATH,
+                                    API_PATH,
                                     statement.getBytes(StandardCharsets.UTF_8),
                                     verdict.info()::get)
                             .orElseThrow(() -> new CertificateException("it has no signature"));
@@ -259,7 +259,7 @@ final class RestoreTestVerdicts {
                             signed.text(tls.identity().cluster()),
                             verdict.info().getOrDefault(SignedRequest.SIGNATURE, ""),
                             Pem.text(signed.chain())),
-                    flaw(verdict, judgement, signed));
+                    signatureProblem(verdict, judgement, signed));
         } catch (CertificateException | JsonProcessingException | FormatException e) {
             throw new ApiException(
                     ApiException.Kind.FAILED,
@@ -275,7 +275,7 @@ final class RestoreTestVerdicts {
      * Returns why the signature is invalid, or null. Certificates are checked as of the signing time, so a former owner's
      * verdict stays valid.
      */
-    private @Nullable String flaw(
+    private @Nullable String signatureProblem(
             Resource verdict, OwnerApi.Judgement judgement, SignedRequest signed) {
         try {
             var _ =

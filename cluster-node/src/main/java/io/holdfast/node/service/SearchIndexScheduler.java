@@ -18,73 +18,75 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Schedules the indexing of new backups ahead of searches: one idle client at a time, some minutes after its backup. An agent that
- * misses its turn catches up at its next backup or search. One leader thread scans the jobs once per {@link #QUIET}.
+ * misses its turn catches up at its next backup or search. One leader thread scans the jobs once per {@link #QUIET_PERIOD}.
  */
 public final class SearchIndexScheduler implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(SearchIndexScheduler.class);
 
-    static final Duration QUIET = Duration.ofMinutes(5);
+    static final Duration QUIET_PERIOD = Duration.ofMinutes(5);
 
     private final Supplier<ClusterState> state;
-    private final Consumer<StateQueries.Client> index;
+    private final Consumer<StateQueries.Client> indexer;
     private final InstantSource clock;
 
     /** By client, the end time of the newest backup that its agent was asked to index. */
-    private final Map<UUID, Long> told = new HashMap<>();
+    private final Map<UUID, Long> requestedUpToMicros = new HashMap<>();
 
     /** Backups that ended earlier are skipped, so that a starting node does not call every agent. */
-    private final long firstMicros;
+    private final long cutoffMicros;
 
-    private Instant looked;
+    private Instant lastScan;
 
     /** @param indexer asks a client's agent to update its index; may block or throw */
     public SearchIndexScheduler(
             Supplier<ClusterState> state,
-            Consumer<StateQueries.Client> index,
+            Consumer<StateQueries.Client> indexer,
             InstantSource clock) {
         this.state = state;
-        this.index = index;
+        this.indexer = indexer;
         this.clock = clock;
-        this.looked = clock.instant();
-        this.firstMicros =
-                ChronoUnit.MICROS.between(Instant.EPOCH, looked.minus(QUIET.multipliedBy(2)));
+        this.lastScan = clock.instant();
+        this.cutoffMicros =
+                ChronoUnit.MICROS.between(
+                        Instant.EPOCH, lastScan.minus(QUIET_PERIOD.multipliedBy(2)));
     }
 
     @Override
     public synchronized void run() {
-        if (Duration.between(looked, clock.instant()).abs().compareTo(QUIET) < 0) {
+        if (Duration.between(lastScan, clock.instant()).abs().compareTo(QUIET_PERIOD) < 0) {
             return;
         }
-        looked = clock.instant();
-        for (Map.Entry<UUID, Long> due : due(state.get()).entrySet()) {
+        lastScan = clock.instant();
+        for (Map.Entry<UUID, Long> due : dueClients(state.get()).entrySet()) {
             if (Thread.currentThread().isInterrupted()) {
                 return; // leadership was lost
             }
-            told.put(due.getKey(), due.getValue());
+            requestedUpToMicros.put(due.getKey(), due.getValue());
             try {
-                StateQueries.in(state.get())
+                StateQueries.of(state.get())
                         .client(due.getKey())
                         .filter(client -> !client.view().isDevice())
-                        .ifPresent(index);
+                        .ifPresent(indexer);
             } catch (RuntimeException e) {
                 LOG.info(
                         "Client {} does not index its backups now: {}",
                         due.getKey(),
-                        AgentReportTruncator.line(e.getMessage()));
+                        AgentReportTruncator.truncateLine(e.getMessage()));
             }
         }
     }
 
     /** Only backups of the current epoch count, because right after a failover the storage is needed for restores. */
-    private Map<UUID, Long> due(ClusterState now) {
-        long quietSince = ChronoUnit.MICROS.between(Instant.EPOCH, looked.minus(QUIET));
+    private Map<UUID, Long> dueClients(ClusterState now) {
+        long quietSince = ChronoUnit.MICROS.between(Instant.EPOCH, lastScan.minus(QUIET_PERIOD));
         Map<UUID, Long> due = new HashMap<>();
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()
                     && !job.isLog()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
-                    && job.endedMicros() > told.getOrDefault(job.client(), firstMicros)) {
+                    && job.endedMicros()
+                            > requestedUpToMicros.getOrDefault(job.client(), cutoffMicros)) {
                 due.merge(job.client(), job.endedMicros(), Math::max);
             }
         }

@@ -30,34 +30,36 @@ import java.util.function.Function;
  * Thread-safe; no clock or I/O.
  */
 final class SearchResultMerger {
-    static final int MAX_BYTES = 256 << 10;
+    static final int MAX_BYTES_PER_AGENT = 256 << 10;
 
     private static final int MAX_PATH_BYTES = 16 << 10;
 
-    private static final int MAX_CHARS = 2 << 20;
+    private static final int MAX_TOTAL_PATH_CHARS = 2 << 20;
 
     /** The end of the year 9999. */
-    private static final long LAST_MICROS = 253_402_300_799_000_000L;
+    private static final long MAX_TIME_MICROS = 253_402_300_799_000_000L;
 
-    private static final Comparator<Ranked> SHOWN =
+    private static final Comparator<Ranked> DISPLAY_ORDER =
             Comparator.comparing(Ranked::fit)
                     .thenComparingLong(r -> -r.hit.versions().getFirst().modified().micros())
                     .thenComparing(r -> r.hit.client())
                     .thenComparing(r -> r.hit.path());
 
-    private final Function<byte[], FileNameSearchPattern.Fit> judge;
+    private final Function<byte[], FileNameSearchPattern.Fit> matcher;
     private final int limit;
-    private final PriorityQueue<Ranked> kept =
+    private final PriorityQueue<Ranked> topHits =
             new PriorityQueue<>(
-                    Comparator.comparingInt(Ranked::turn).thenComparing(SHOWN).reversed());
+                    Comparator.comparingInt(Ranked::position)
+                            .thenComparing(DISPLAY_ORDER)
+                            .reversed());
     private final List<FoundView.Gap> gaps = new ArrayList<>();
-    private long chars;
-    private long paths;
-    private int clients;
-    private int pieces;
+    private long pathChars;
+    private long matchedPaths;
+    private int searchedClients;
+    private int searchedBackups;
 
     /** @param position the hit's index in its agent's response */
-    private record Ranked(FoundView.Hit hit, FileNameSearchPattern.Fit fit, int turn) {}
+    private record Ranked(FoundView.Hit hit, FileNameSearchPattern.Fit fit, int position) {}
 
     /** @throws ApiException USAGE if the pattern or the limit is invalid */
     SearchResultMerger(FindApi.Search search) {
@@ -73,7 +75,7 @@ final class SearchResultMerger {
             if (search.exact() && !search.pattern().startsWith("/")) {
                 throw new FormatException("path", search.pattern(), 0, "an absolute one");
             }
-            this.judge = FileNameSearchPattern.judge(search.pattern(), search.exact());
+            this.matcher = FileNameSearchPattern.judge(search.pattern(), search.exact());
         } catch (FormatException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -87,59 +89,64 @@ final class SearchResultMerger {
      *
      * @param requested the backups that the agent was asked to search
      */
-    void answer(
+    void addResponse(
             ClusterState state,
             String client,
-            List<CatalogRecord> asked,
+            List<CatalogRecord> requested,
             Iterator<FindReply> replies) {
         FindSummary summary =
                 replies.hasNext() ? replies.next().getSummary() : FindSummary.getDefaultInstance();
         BitSet searched =
-                BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer()).get(0, asked.size());
+                BitSet.valueOf(summary.getSearched().asReadOnlyByteBuffer())
+                        .get(0, requested.size());
         List<BackupFacts> facts =
-                asked.stream().map(row -> BackupFactsReader.of(state, row)).toList();
-        int turn = 0;
-        for (long bytes = 0; turn < limit && bytes < MAX_BYTES && replies.hasNext(); turn++) {
+                requested.stream().map(row -> BackupFactsReader.of(state, row)).toList();
+        int position = 0;
+        for (long bytes = 0;
+                position < limit && bytes < MAX_BYTES_PER_AGENT && replies.hasNext();
+                position++) {
             FoundPath path = replies.next().getPath();
             bytes += path.getSerializedSize();
             FileNameSearchPattern.Fit fit =
-                    isPossible(path, searched)
-                            ? judge.apply(path.getPath().toByteArray())
+                    isPlausible(path, searched)
+                            ? matcher.apply(path.getPath().toByteArray())
                             : FileNameSearchPattern.Fit.NOT;
             if (fit == FileNameSearchPattern.Fit.NOT) {
-                gap(
+                addGap(
                         client,
                         Cause.LEFT_OUT,
                         "Its agent sent an unexpected response. Check that machine");
                 return;
             }
-            keep(new Ranked(hit(client, path, asked, facts, searched), fit, turn));
+            addHit(new Ranked(hit(client, path, requested, facts, searched), fit, position));
         }
-        count(
-                turn == 0 ? 0 : Math.clamp(summary.getPaths(), turn, Integer.MAX_VALUE) - turn,
+        addCounts(
+                position == 0
+                        ? 0
+                        : Math.clamp(summary.getPaths(), position, Integer.MAX_VALUE) - position,
                 searched.cardinality());
-        tellGaps(client, summary, searched.cardinality(), asked.size());
+        addGaps(client, summary, searched.cardinality(), requested.size());
     }
 
-    private void tellGaps(String client, FindSummary summary, int searched, int asked) {
-        String part = searched + " of " + asked + " backups searched";
-        if (searched < asked && summary.getIndexing()) {
-            gap(client, Cause.INDEXING, "Its agent is still indexing: " + part);
-        } else if (searched < asked) {
-            gap(
+    private void addGaps(String client, FindSummary summary, int searched, int requested) {
+        String part = searched + " of " + requested + " backups searched";
+        if (searched < requested && summary.getIndexing()) {
+            addGap(client, Cause.INDEXING, "Its agent is still indexing: " + part);
+        } else if (searched < requested) {
+            addGap(
                     client,
                     Cause.LEFT_OUT,
                     part + ". " + AgentReportTruncator.quoted(summary.getProblem()));
         }
         if (summary.getTooDeep()) {
-            gap(
+            addGap(
                     client,
                     Cause.LEFT_OUT,
                     "Folders with paths of more than 8,192 bytes were not searched");
         }
     }
 
-    private static boolean isPossible(FoundPath path, BitSet searched) {
+    private static boolean isPlausible(FoundPath path, BitSet searched) {
         return path.getPath().size() <= MAX_PATH_BYTES
                 && (path.getPath().isEmpty() || path.getPath().byteAt(0) == '/')
                 && path.getVersionsCount() > 0
@@ -156,7 +163,7 @@ final class SearchResultMerger {
     private static FoundView.Hit hit(
             String client,
             FoundPath found,
-            List<CatalogRecord> asked,
+            List<CatalogRecord> requested,
             List<BackupFacts> facts,
             BitSet searched) {
         String path =
@@ -166,16 +173,16 @@ final class SearchResultMerger {
                         .map(v ->
                                 new FoundView.Version(
                                         v.getFolder(),
-                                        AgentReportTruncator.count(v.getSize()),
+                                        AgentReportTruncator.clampCount(v.getSize()),
                                         Moment.of(
                                                 Math.clamp(
                                                         v.getMtimeMicros(),
-                                                        -LAST_MICROS,
-                                                        LAST_MICROS)),
-                                        asked.get(v.getNewest()).piece(),
+                                                        -MAX_TIME_MICROS,
+                                                        MAX_TIME_MICROS)),
+                                        requested.get(v.getNewest()).piece(),
                                         Moment.of(facts.get(v.getOldest()).timeMicros()),
                                         Moment.of(facts.get(v.getNewest()).timeMicros()),
-                                        Math.clamp(v.getPieces(), 1, asked.size()),
+                                        Math.clamp(v.getPieces(), 1, requested.size()),
                                         facts.get(v.getNewest()).labelOf(path).word()))
                         .toList();
         int later = searched.previousSetBit(found.getVersions(0).getNewest() - 1);
@@ -186,35 +193,35 @@ final class SearchResultMerger {
                 client,
                 path,
                 versions,
-                Math.clamp(found.getAllVersions(), versions.size(), asked.size()),
+                Math.clamp(found.getAllVersions(), versions.size(), requested.size()),
                 later < 0 ? null : Moment.of(facts.get(later).timeMicros()));
     }
 
-    private synchronized void keep(Ranked ranked) {
-        kept.add(ranked);
-        paths++;
-        chars += ranked.hit.path().length();
-        while (kept.size() > limit || chars > MAX_CHARS) {
-            chars -= kept.remove().hit.path().length();
+    private synchronized void addHit(Ranked ranked) {
+        topHits.add(ranked);
+        matchedPaths++;
+        pathChars += ranked.hit.path().length();
+        while (topHits.size() > limit || pathChars > MAX_TOTAL_PATH_CHARS) {
+            pathChars -= topHits.remove().hit.path().length();
         }
     }
 
-    private synchronized void count(long untold, int searched) {
-        paths += untold;
-        pieces += searched;
-        clients += searched > 0 ? 1 : 0;
+    private synchronized void addCounts(long omittedPaths, int searched) {
+        matchedPaths += omittedPaths;
+        searchedBackups += searched;
+        searchedClients += searched > 0 ? 1 : 0;
     }
 
-    synchronized void gap(String client, Cause cause, String message) {
+    synchronized void addGap(String client, Cause cause, String message) {
         gaps.add(new FoundView.Gap(client, cause, message));
     }
 
     synchronized FoundView view() {
         return new FoundView(
-                kept.stream().sorted(SHOWN).map(Ranked::hit).toList(),
-                paths,
-                clients,
-                pieces,
+                topHits.stream().sorted(DISPLAY_ORDER).map(Ranked::hit).toList(),
+                matchedPaths,
+                searchedClients,
+                searchedBackups,
                 gaps.stream().sorted(Comparator.comparing(FoundView.Gap::client)).toList());
     }
 }

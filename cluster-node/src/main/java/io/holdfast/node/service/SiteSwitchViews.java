@@ -25,10 +25,12 @@ public final class SiteSwitchViews {
     private SiteSwitchViews() {}
 
     /** Returns what to expect if the given site became active. */
-    public static OutlookView of(StateQueries lookup, Site to) {
-        ClusterState state = lookup.state();
+    public static OutlookView of(StateQueries queries, Site to) {
+        ClusterState state = queries.state();
         List<StateQueries.Client> unbacked =
-                lookup.clients().stream().filter(c -> lookup.unbacked(c, to).isPresent()).toList();
+                queries.clients().stream()
+                        .filter(c -> queries.noBackupReason(c, to).isPresent())
+                        .toList();
         List<ClientResource> waiting =
                 unbacked.stream().map(StateQueries.Client::view).filter(c -> !c.retired()).toList();
         List<String> critical =
@@ -38,13 +40,14 @@ public final class SiteSwitchViews {
                         .sorted()
                         .toList();
         return new OutlookView(
-                ApiViewFactory.ledgerAhead(state, Optional.empty()).entries(),
-                lookup.clients().size() - unbacked.size(),
+                ApiViewFactory.previewLossLedger(state, Optional.empty()).entries(),
+                queries.clients().size() - unbacked.size(),
                 critical,
                 waiting.size() - critical.size(),
                 // Skip the sources of clients that are not backed up there. Their storage must
                 // still be mapped.
-                ApiViewFactory.unmapped(lookup, to, c -> lookup.unbacked(c, to).isEmpty()),
+                ApiViewFactory.unmappedIdentifiers(
+                        queries, to, c -> queries.noBackupReason(c, to).isEmpty()),
                 RehearsalReports.inShort(all(state, Resource.Type.REHEARSAL)),
                 all(state, Resource.Type.SCHEDULE)
                         .map(ScheduleResource::of)
@@ -54,7 +57,8 @@ public final class SiteSwitchViews {
     }
 
     /** Returns the change that made the site active, ignoring later epochs that it opened while running alone. */
-    public static Optional<StandingView.Change> change(List<EpochRecord> epochs, Site active) {
+    public static Optional<StandingView.Change> lastActivation(
+            List<EpochRecord> epochs, Site active) {
         return epochs.reversed().stream()
                 .takeWhile(e -> e.change().epoch().site() == active)
                 .reduce((_, earlier) -> earlier)

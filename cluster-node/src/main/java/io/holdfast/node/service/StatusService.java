@@ -61,117 +61,121 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the cluster's status as this node sees it. Queries stores and catalogs in parallel, with a timeout. */
 public final class StatusService {
-    private static final long ASK_MILLIS = 2_000;
+    private static final long QUERY_TIMEOUT_MILLIS = 2_000;
 
-    private final String self;
+    private final String nodeId;
     private final Site site;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
-    private final NodeRpcClients peers;
-    private final DrProtectionRecorder marker;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
+    private final NodeRpcClients rpcClients;
+    private final DrProtectionRecorder protectionRecorder;
     private final StoreReplicationService shipping;
-    private final WriteAckWaiter acks;
+    private final WriteAckWaiter ackWaiter;
     private final Supplier<Mbr> mbr;
-    private final HealthCollector collector;
+    private final HealthCollector healthCollector;
     private final InstantSource clock;
-    private final ExecutorService asking = Executors.newVirtualThreadPerTaskExecutor();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final SiteStateMachineDriver controller;
     private final Supplier<Optional<String>> keyring;
-    private final Supplier<Stream<WaitReason>> waits;
+    private final Supplier<Stream<WaitReason>> waitReasons;
 
     public StatusService(
-            String self,
+            String nodeId,
             Site site,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            NodeRpcClients peers,
-            DrProtectionRecorder marker,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
+            NodeRpcClients rpcClients,
+            DrProtectionRecorder protectionRecorder,
             StoreReplicationService shipping,
-            WriteAckWaiter acks,
+            WriteAckWaiter ackWaiter,
             Supplier<Mbr> mbr,
-            HealthCollector collector,
+            HealthCollector healthCollector,
             InstantSource clock,
             SiteStateMachineDriver controller,
             Supplier<Optional<String>> keyring,
-            Supplier<Stream<WaitReason>> waits) {
-        this.self = self;
+            Supplier<Stream<WaitReason>> waitReasons) {
+        this.nodeId = nodeId;
         this.site = site;
-        this.log = log;
-        this.watch = watch;
-        this.peers = peers;
-        this.marker = marker;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
+        this.rpcClients = rpcClients;
+        this.protectionRecorder = protectionRecorder;
         this.shipping = shipping;
-        this.acks = acks;
+        this.ackWaiter = ackWaiter;
         this.mbr = mbr;
-        this.collector = collector;
+        this.healthCollector = healthCollector;
         this.clock = clock;
         this.controller = controller;
         this.keyring = keyring;
-        this.waits = waits;
+        this.waitReasons = waitReasons;
     }
 
     /** Returns the site whose catalogs this node reads when it serves a query itself. */
-    Site siteToRead(StateQueries lookup) {
+    Site siteToRead(StateQueries queries) {
         SiteStateMachineDriver c = controller;
-        return c.state().mayCommand() ? lookup.state().epoch().site() : site;
+        return c.state().mayCommand() ? queries.state().epoch().site() : site;
     }
 
     // ---------------------------------------------------------------- status
 
     StatusView status() {
-        StateQueries before = StateQueries.in(log.state());
-        var stores = CompletableFuture.supplyAsync(() -> stores(before), asking);
-        var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), asking);
-        watch.round();
+        StateQueries before = StateQueries.of(stateStore.state());
+        var stores = CompletableFuture.supplyAsync(() -> stores(before), executor);
+        var catalogs = CompletableFuture.supplyAsync(() -> catalogs(before), executor);
+        peerMonitor.pollAll();
         // Read everything else after these have responded, so that it is current.
         CompletableFuture.allOf(stores, catalogs).join();
-        ClusterState state = log.state();
-        StateQueries lookup = StateQueries.in(state);
+        ClusterState state = stateStore.state();
+        StateQueries queries = StateQueries.of(state);
         SiteStateMachineDriver c = controller;
         // Read the role first, so that a new role is never shown with the previous epoch.
         String role = c.role();
         Epoch epoch = c.epoch();
         Site active = epoch.site();
-        Mbr record = mbr.get();
+        Mbr currentMbr = mbr.get();
         List<JobRecord> unprotected = state.unprotectedPieces().stream().toList();
-        Optional<NodeAddress> leader = leader(record);
+        Optional<NodeAddress> leader = leader(currentMbr);
         ReplicationStatus repl = state.repl();
-        RpoAtRisk atRisk = c.serves() ? acks.settled() : null;
+        RpoAtRisk atRisk = c.isServing() ? ackWaiter.atRiskAfterSettling() : null;
         return new StatusView(
-                collector.needs(),
-                record.cluster(),
-                record.name(),
-                record.profile(),
-                self,
+                healthCollector.needs(),
+                currentMbr.cluster(),
+                currentMbr.name(),
+                currentMbr.profile(),
+                nodeId,
                 site.word(),
                 role,
                 active == Site.DR ? "DR" : "NORMAL",
                 epoch.toString(),
                 active.word(),
-                log.lineage(),
+                stateStore.lineage(),
                 leader.map(NodeAddress::id).orElse(null),
-                replication(record, state),
+                replication(currentMbr, state),
                 repl.sinceMicros() == 0 ? null : Moment.of(repl.sinceMicros()),
-                watch.lastContactMicros().map(Moment::of).orElse(null),
+                peerMonitor.lastContactMicros().map(Moment::of).orElse(null),
                 state.ackPolicy().word(),
                 state.ackPolicy() == state.bindingPolicy(),
                 level(atRisk),
-                atRisk == null || isNothing(atRisk) ? null : atRisk,
+                atRisk == null || isNothingAtRisk(atRisk) ? null : atRisk,
                 rpoSeconds(state, unprotected),
-                log.appliedIndex(),
-                log.protectedIndex(),
-                members(record, leader),
+                stateStore.appliedIndex(),
+                stateStore.protectedIndex(),
+                members(currentMbr, leader),
                 stores.join(),
                 catalogs.join(),
-                clients(lookup, active),
+                clients(queries, active),
                 state.openJobs().size(),
                 unprotected.size(),
-                record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailover() ? "on" : "off",
-                record.nodes(Site.WITNESS).isEmpty() ? null : state.autoFailoverRequires().word(),
+                currentMbr.nodes(Site.WITNESS).isEmpty()
+                        ? null
+                        : state.autoFailover() ? "on" : "off",
+                currentMbr.nodes(Site.WITNESS).isEmpty()
+                        ? null
+                        : state.autoFailoverRequires().word(),
                 notes(state, stores.join()),
-                collector.alarms().stream().map(StatusService::alarm).toList(),
-                shipping.link(active, watch).orElse(null),
-                c.serves() ? WaitReason.count(waits.get()) : null);
+                healthCollector.alarms().stream().map(StatusService::alarm).toList(),
+                shipping.linkView(active, peerMonitor).orElse(null),
+                c.isServing() ? WaitReason.count(waitReasons.get()) : null);
     }
 
     private static StatusView.Alarm alarm(SecurityAlarmLog.Alarm alarm) {
@@ -183,44 +187,49 @@ public final class StatusService {
                 alarm.message());
     }
 
-    private String replication(Mbr record, ClusterState state) {
-        if (record.nodes(PeerMonitor.across(site)).isEmpty()) {
+    private String replication(Mbr currentMbr, ClusterState state) {
+        if (currentMbr.nodes(PeerMonitor.counterpartOf(site)).isEmpty()) {
             return "NONE";
         }
         return state.repl().mode().name();
     }
 
     private static @Nullable Level level(@Nullable RpoAtRisk atRisk) {
-        return atRisk == null ? null : isNothing(atRisk) ? Level.PROTECTED : Level.UNPROTECTED;
+        return atRisk == null
+                ? null
+                : isNothingAtRisk(atRisk) ? Level.PROTECTED : Level.UNPROTECTED;
     }
 
-    private static boolean isNothing(RpoAtRisk atRisk) {
+    private static boolean isNothingAtRisk(RpoAtRisk atRisk) {
         return atRisk.changes() == 0 && atRisk.bytes() == 0;
     }
 
     private double rpoSeconds(ClusterState state, List<JobRecord> unprotected) {
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long oldest = unprotected.stream().mapToLong(JobRecord::endedMicros).min().orElse(now);
-        boolean behind = log.leads() && log.protectedIndex() < log.appliedIndex();
+        boolean behind =
+                stateStore.isLeader() && stateStore.protectedIndex() < stateStore.appliedIndex();
         if (behind && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
             oldest = Math.min(oldest, Math.max(1, state.repl().sinceMicros()));
         }
         Site active = controller.epoch().site();
-        if (active != site && !controller.serves()) {
+        if (active != site && !controller.isServing()) {
             // Changes at the active site since it went silent may not have arrived.
-            oldest = Math.min(oldest, watch.silentSince(active).orElse(oldest));
+            oldest = Math.min(oldest, peerMonitor.unreachableSinceMicros(active).orElse(oldest));
         }
         return Math.max(0, (now - oldest) / 1e6);
     }
 
-    private Optional<NodeAddress> leader(Mbr record) {
-        return (log.leads() ? Optional.of(self) : controller.activeLeader()).flatMap(record::node);
+    private Optional<NodeAddress> leader(Mbr currentMbr) {
+        return (stateStore.isLeader() ? Optional.of(nodeId) : controller.activeLeader())
+                .flatMap(currentMbr::node);
     }
 
-    private List<StatusView.Member> members(Mbr record, Optional<NodeAddress> leader) {
+    private List<StatusView.Member> members(Mbr currentMbr, Optional<NodeAddress> leader) {
         List<StatusView.Member> members = new ArrayList<>();
         SiteStateMachineDriver c = controller;
-        record.node(self)
+        currentMbr
+                .node(nodeId)
                 .ifPresent(n ->
                         members.add(
                                 member(
@@ -228,25 +237,25 @@ public final class StatusService {
                                         site,
                                         true,
                                         c.role(),
-                                        leader.filter(l -> l.id().equals(self)).isPresent(),
+                                        leader.filter(l -> l.id().equals(nodeId)).isPresent(),
                                         c.epoch().toString(),
-                                        log.appliedIndex(),
+                                        stateStore.appliedIndex(),
                                         nowMoment(),
                                         Release.CURRENT.toString())));
-        for (PeerMonitor.PeerStatus seen : watch.all()) {
-            Optional<NodeDescription> d = seen.description();
+        for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
+            Optional<NodeDescription> d = peer.description();
             members.add(
                     member(
-                            seen.node(),
-                            record.siteOf(seen.node().id()).orElse(site),
-                            seen.reachable(),
-                            seen.reachable()
+                            peer.node(),
+                            currentMbr.siteOf(peer.node().id()).orElse(site),
+                            peer.reachable(),
+                            peer.reachable()
                                     ? d.map(NodeDescription::state).orElse("UNKNOWN")
                                     : "UNKNOWN",
-                            leader.filter(l -> l.id().equals(seen.node().id())).isPresent(),
+                            leader.filter(l -> l.id().equals(peer.node().id())).isPresent(),
                             d.flatMap(NodeDescription::promise).map(Epoch::toString).orElse(null),
                             d.map(NodeDescription::appliedIndex).orElse(-1L),
-                            seen.atMicros() == 0 ? null : Moment.of(seen.atMicros()),
+                            peer.lastSeenMicros() == 0 ? null : Moment.of(peer.lastSeenMicros()),
                             d.map(NodeDescription::version).orElse(null)));
         }
         return members;
@@ -283,18 +292,16 @@ public final class StatusService {
      * Runs the calls in parallel. Each entry's key is the fallback result for a timeout, so that nothing disappears from the
      * status.
      */
-    private <T> List<T> ask(List<Map.Entry<T, Callable<T>>> questions) {
+    private <T> List<T> callAll(List<Map.Entry<T, Callable<T>>> calls) {
         List<T> answers = new ArrayList<>();
         try {
             for (Future<T> answer :
-                    asking.invokeAll(
-                            questions.stream().map(Map.Entry::getValue).toList(),
-                            ASK_MILLIS,
+                    executor.invokeAll(
+                            calls.stream().map(Map.Entry::getValue).toList(),
+                            QUERY_TIMEOUT_MILLIS,
                             TimeUnit.MILLISECONDS)) {
                 answers.add(
-                        answer.isCancelled()
-                                ? questions.get(answers.size()).getKey()
-                                : answer.get());
+                        answer.isCancelled() ? calls.get(answers.size()).getKey() : answer.get());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -305,27 +312,27 @@ public final class StatusService {
     }
 
     /** Returns a warning for each unreachable storage or catalog that this site would use if it were active. */
-    List<String> deadHere() {
-        StateQueries lookup = StateQueries.in(log.state());
+    List<String> unreachableServices() {
+        StateQueries queries = StateQueries.of(stateStore.state());
         Map<String, BooleanSupplier> answers = new TreeMap<>();
         for (Endpoint at :
-                NodeRpcClients.at(
-                        lookup,
-                        lookup.devices().stream().map(DeviceResource::storage).toList(),
+                NodeRpcClients.resolveAll(
+                        queries,
+                        queries.devices().stream().map(DeviceResource::storage).toList(),
                         site)) {
             answers.put(
                     "storage " + at,
                     () ->
-                            PoolQueries.stores(lookup.state(), at).stream()
+                            PoolQueries.stores(queries.state(), at).stream()
                                     .anyMatch(one -> store(site, one).reachable()));
         }
-        for (Endpoint at : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
+        for (Endpoint at : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
             answers.put("catalog " + at, () -> catalog("", site, at).reachable());
         }
-        List<Map.Entry<String, Callable<String>>> questions = new ArrayList<>();
-        answers.forEach((who, asked) ->
-                questions.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
-        List<String> alive = ask(questions);
+        List<Map.Entry<String, Callable<String>>> calls = new ArrayList<>();
+        answers.forEach(
+                (who, asked) -> calls.add(Map.entry("", () -> asked.getAsBoolean() ? who : "")));
+        List<String> alive = callAll(calls);
         return answers.keySet().stream()
                 .filter(who -> !alive.contains(who))
                 .map(who ->
@@ -338,30 +345,34 @@ public final class StatusService {
 
     /** Queries each store of both sites. A store that does not respond within two seconds is reported as unreachable. */
     public List<StatusView.Store> stores() {
-        return stores(StateQueries.in(log.state()));
+        return stores(StateQueries.of(stateStore.state()));
     }
 
-    private static StatusView.Store silent(Site where, Endpoint at) {
+    private static StatusView.Store unreachable(Site where, Endpoint at) {
         return new StatusView.Store(where.word(), at.toString(), false, -1, -1, -1);
     }
 
-    private List<StatusView.Store> stores(StateQueries lookup) {
-        List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> questions = new ArrayList<>();
-        List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
+    private List<StatusView.Store> stores(StateQueries queries) {
+        List<Map.Entry<StatusView.Store, Callable<StatusView.Store>>> calls = new ArrayList<>();
+        List<Endpoint> storages = queries.devices().stream().map(DeviceResource::storage).toList();
         for (Site where : List.of(Site.LOCAL, Site.DR)) {
-            for (Endpoint name : NodeRpcClients.at(lookup, storages, where)) {
-                for (Endpoint at : PoolQueries.stores(lookup.state(), name)) {
-                    questions.add(Map.entry(silent(where, at), () -> store(where, at)));
+            for (Endpoint name : NodeRpcClients.resolveAll(queries, storages, where)) {
+                for (Endpoint at : PoolQueries.stores(queries.state(), name)) {
+                    calls.add(Map.entry(unreachable(where, at), () -> store(where, at)));
                 }
             }
         }
         PoolGridStatus grids =
-                PoolGridStatus.ask(lookup.state(), peers, Duration.ofMillis(ASK_MILLIS), asking);
-        return ask(questions).stream().map(grids::shown).map(this::withBucket).toList();
+                PoolGridStatus.query(
+                        queries.state(),
+                        rpcClients,
+                        Duration.ofMillis(QUERY_TIMEOUT_MILLIS),
+                        executor);
+        return callAll(calls).stream().map(grids::withGridStatus).map(this::withBucket).toList();
     }
 
     private StatusView.Store withBucket(StatusView.Store store) {
-        return collector
+        return healthCollector
                 .bucketAt(Endpoint.parse(store.endpoint()).host())
                 .map(bucket ->
                         store.inBucket(
@@ -371,7 +382,7 @@ public final class StatusService {
 
     private StatusView.Store store(Site where, Endpoint endpoint) {
         try {
-            StoreStatus s = peers.store(endpoint).status();
+            StoreStatus s = rpcClients.store(endpoint).status();
             return new StatusView.Store(
                     where.word(),
                     endpoint.toString(),
@@ -381,44 +392,44 @@ public final class StatusService {
                     s.freeBytes(),
                     s.streams() == 0 ? -1 : s.streams());
         } catch (RemoteException e) {
-            return silent(where, endpoint);
+            return unreachable(where, endpoint);
         }
     }
 
-    private List<StatusView.CatalogState> catalogs(StateQueries lookup) {
-        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> questions =
+    private List<StatusView.CatalogState> catalogs(StateQueries queries) {
+        List<Map.Entry<StatusView.CatalogState, Callable<StatusView.CatalogState>>> calls =
                 new ArrayList<>();
-        for (CatalogResource catalog : lookup.catalogs()) {
+        for (CatalogResource catalog : queries.catalogs()) {
             for (Site where : List.of(Site.LOCAL, Site.DR)) {
-                lookup.at(catalog.address(), where)
+                queries.addressAt(catalog.address(), where)
                         .ifPresent(endpoint ->
-                                questions.add(
+                                calls.add(
                                         Map.entry(
-                                                silent(catalog.name(), where, endpoint),
+                                                unreachable(catalog.name(), where, endpoint),
                                                 () -> catalog(catalog.name(), where, endpoint))));
             }
         }
-        return ask(questions);
+        return callAll(calls);
     }
 
     private StatusView.CatalogState catalog(String name, Site where, Endpoint endpoint) {
         try {
-            CatalogStatus s = peers.catalog(endpoint).status();
+            CatalogStatus s = rpcClients.catalog(endpoint).status();
             return new StatusView.CatalogState(
                     name, where.word(), endpoint.toString(), true, s.pieces());
         } catch (RemoteException e) {
-            return silent(name, where, endpoint);
+            return unreachable(name, where, endpoint);
         }
     }
 
-    private static StatusView.CatalogState silent(String name, Site where, Endpoint endpoint) {
+    private static StatusView.CatalogState unreachable(String name, Site where, Endpoint endpoint) {
         return new StatusView.CatalogState(name, where.word(), endpoint.toString(), false, -1);
     }
 
-    private static List<StatusView.ClientState> clients(StateQueries lookup, Site active) {
+    private static List<StatusView.ClientState> clients(StateQueries queries, Site active) {
         List<StatusView.ClientState> clients = new ArrayList<>();
-        for (StateQueries.Client client : lookup.clients()) {
-            Optional<String> why = lookup.unbacked(client, active);
+        for (StateQueries.Client client : queries.clients()) {
+            Optional<String> why = queries.noBackupReason(client, active);
             clients.add(
                     new StatusView.ClientState(
                             client.id(),
@@ -428,7 +439,7 @@ public final class StatusService {
                                     ? "RETIRED"
                                     : why.isPresent() ? "SUSPENDED" : "ACTIVE",
                             why.orElse(null),
-                            lookup.at(client.view().address(), active)
+                            queries.addressAt(client.view().address(), active)
                                     .map(Endpoint::toString)
                                     .orElse(null)));
         }
@@ -451,7 +462,7 @@ public final class StatusService {
                                         + Moment.of(a.timeMicros()).iso()
                                         + ": after the undo period (undeleteSeconds in node.yml),"
                                         + " expired data is deleted without waiting for it"));
-        PoolQueries.of(state).stream()
+        PoolQueries.all(state).stream()
                 .filter(pool -> !pool.state().equals("steady"))
                 .forEach(pool ->
                         notes.add(
@@ -462,9 +473,9 @@ public final class StatusService {
                                         + ", to have "
                                         + String.join(", ", pool.goal().nodes())
                                         + " as members; see: holdfast storage pool"));
-        notes.addAll(PoolGridStatus.notes(PoolQueries.of(state), stores));
-        notes.addAll(JobDrainPlanner.sentences(StateQueries.in(state)));
-        MachineHealthChecks.note(StateQueries.in(state)).ifPresent(notes::add);
+        notes.addAll(PoolGridStatus.notes(PoolQueries.all(state), stores));
+        notes.addAll(JobDrainPlanner.statusLines(StateQueries.of(state)));
+        MachineHealthChecks.takeoverNote(StateQueries.of(state)).ifPresent(notes::add);
         return notes;
     }
 
@@ -473,13 +484,15 @@ public final class StatusService {
     HealthView health() {
         SiteStateMachineDriver c = controller;
         Map<String, String> checks = new TreeMap<>();
-        checks.put("raft", log.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
+        checks.put(
+                "raft",
+                stateStore.state().isSeeded() ? "ok" : "the cluster state is not loaded yet");
         checks.put("site", c.problem().isEmpty() ? "ok" : c.problem());
-        checks.put("shipping", shipping.text());
-        boolean writable = c.serves() && log.state().isSeeded();
+        checks.put("shipping", shipping.healthText());
+        boolean writable = c.isServing() && stateStore.state().isSeeded();
         return new HealthView(
                 "UP",
-                self,
+                nodeId,
                 site.word(),
                 c.role(),
                 c.epoch().toString(),
@@ -493,25 +506,25 @@ public final class StatusService {
 
     /** Returns the progress of the other site's return after a failover, as the active leader knows it. */
     ReconcileView reconcile() {
-        ClusterState state = log.state();
-        ShipStatus.CatchUp catchUp = shipping.at(site, watch).catchUp();
-        return ReturnedSiteViews.forced(state)
+        ClusterState state = stateStore.state();
+        ShipStatus.CatchUp catchUp = shipping.siteReport(site, peerMonitor).catchUp();
+        return ReturnedSiteViews.lastForcedFailover(state)
                 .map(change ->
                         ReconcileReport.view(
                                 state,
                                 change,
-                                stage(state, change.epoch().site().peer(), catchUp),
-                                marker::isShown,
+                                reconcileStage(state, change.epoch().site().peer(), catchUp),
+                                protectionRecorder::isShownProtected,
                                 catchUp))
                 .orElse(ReconcileView.NONE);
     }
 
-    private String stage(ClusterState state, Site returned, ShipStatus.CatchUp catchUp) {
+    private String reconcileStage(ClusterState state, Site returned, ShipStatus.CatchUp catchUp) {
         if (state.epoch().site() == returned) {
             return "DONE";
         }
         List<String> roles =
-                watch.of(returned).stream()
+                peerMonitor.membersAt(returned).stream()
                         .filter(PeerMonitor.PeerStatus::reachable)
                         .flatMap(s -> s.description().stream())
                         .map(NodeDescription::state)
@@ -524,20 +537,20 @@ public final class StatusService {
         }
         return state.repl().mode() == ReplicationStatus.Mode.SYNC
                         && catchUp.done()
-                        && marker.allShown(state)
+                        && protectionRecorder.areAllShownProtected(state)
                 ? "DONE"
                 : "CATCHUP";
     }
 
     /** Returns the other nodes that responded to the last poll. */
-    List<NodeAddress> reachable() {
-        return watch.all().stream()
+    List<NodeAddress> reachableNodes() {
+        return peerMonitor.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .map(PeerMonitor.PeerStatus::node)
                 .toList();
     }
 
     public void close() {
-        asking.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -41,35 +41,36 @@ import java.util.concurrent.Future;
  * can continue polling.
  */
 final class StoreVerifyService {
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
-    StoreVerifyService(RaftClusterStateStore log, NodeRpcClients peers) {
-        this.log = log;
-        this.peers = peers;
+    StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
     }
 
     /** Verifies all stores in full. */
     VerificationView verify(Requests.Verify request) {
-        return ask(request, StoreGcClients.stores(StateQueries.in(log.state())), List.of());
+        return verifyStores(
+                request, StoreGcClients.stores(StateQueries.of(stateStore.state())), List.of());
     }
 
     /** Verifies one backup in every store that should have it. */
     VerificationView verify(Requests.Verify request, CatalogRow row) {
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
         Set<Endpoint> at = new HashSet<>();
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
-            if (shouldHave(lookup.state(), row, site)) {
-                NodeRpcClients.storageAt(lookup, Identifier.parse(row.record().location()), site)
+            if (shouldHave(queries.state(), row, site)) {
+                NodeRpcClients.storageAt(queries, Identifier.parse(row.record().location()), site)
                         .ifPresent(at::add);
             }
         }
         List<Store> stores =
-                StoreGcClients.stores(lookup).stream()
+                StoreGcClients.stores(queries).stream()
                         .filter(s -> at.contains(s.name()))
-                        .filter(s -> !PoolQueries.isLeaving(lookup.state(), s.endpoint()))
+                        .filter(s -> !PoolQueries.isLeaving(queries.state(), s.endpoint()))
                         .toList();
-        return ask(request, stores, List.of(row.header()));
+        return verifyStores(request, stores, List.of(row.header()));
     }
 
     /** Until a piece is protected, only the site that made it need have it. */
@@ -85,7 +86,8 @@ final class StoreVerifyService {
         return !expired && unprotected.map(j -> j.epoch().site() == site).orElse(true);
     }
 
-    private VerificationView ask(Requests.Verify request, List<Store> stores, List<ChunkId> ids) {
+    private VerificationView verifyStores(
+            Requests.Verify request, List<Store> stores, List<ChunkId> ids) {
         List<VerificationView.Store> views = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<VerificationView.Store>> answers = new ArrayList<>();
@@ -96,12 +98,13 @@ final class StoreVerifyService {
                                 store.name(),
                                 name ->
                                         threads.submit(() ->
-                                                peers.poolTask(endpoints(stores, name))
+                                                rpcClients
+                                                        .poolTask(endpoints(stores, name))
                                                         .verify(
                                                                 request.run(),
                                                                 ids,
                                                                 request.heal())));
-                answers.add(threads.submit(() -> ask(request, store, ids, task.get())));
+                answers.add(threads.submit(() -> verifyStore(request, store, ids, task.get())));
             }
             for (Future<VerificationView.Store> answer : answers) {
                 views.add(answer.get());
@@ -119,7 +122,7 @@ final class StoreVerifyService {
     }
 
     /** @param task the verification task of the store's pool */
-    private VerificationView.Store ask(
+    private VerificationView.Store verifyStore(
             Requests.Verify request, Store store, List<ChunkId> ids, PoolTaskClient task) {
         String site = store.site().word();
         String endpoint = store.endpoint().toString();
@@ -128,9 +131,10 @@ final class StoreVerifyService {
             StoreVerifier.Progress now =
                     inGrid.isPresent()
                             ? inGrid.get()
-                            : peers.collector(store.endpoint())
+                            : rpcClients
+                                    .gcClient(store.endpoint())
                                     .verify(request.run(), ids, request.heal());
-            VerificationView.Store read =
+            VerificationView.Store result =
                     new VerificationView.Store(
                             site,
                             endpoint,
@@ -142,7 +146,9 @@ final class StoreVerifyService {
                             now.left(),
                             pieces(now.pieces()),
                             now.problem().isEmpty() ? null : now.problem());
-            return ids.isEmpty() && read.whole() ? lacking(read, countLacking(store)) : read;
+            return ids.isEmpty() && result.whole()
+                    ? withMissing(result, countMissing(store))
+                    : result;
         } catch (RemoteException e) {
             return new VerificationView.Store(
                     site,
@@ -162,58 +168,64 @@ final class StoreVerifyService {
      * Counts the backups that a store lacks according to the leader's state. The store's own check uses its node's state, which
      * lags after a restart.
      */
-    private int countLacking(Store store) throws RemoteException {
+    private int countMissing(Store store) throws RemoteException {
         List<ChunkId> proven =
-                StoreRepairService.proven(log.state(), store.endpoint(), store.site()).stream()
+                StoreRepairService.protectedPieces(
+                                stateStore.state(), store.endpoint(), store.site())
+                        .stream()
                         .flatMap(Set::stream)
                         .limit(GcService.MAX_IDS)
                         .toList();
-        BitSet held = WireCodec.bits(peers.collector(store.endpoint()).status(proven).getHeld());
+        BitSet held =
+                WireCodec.bits(rpcClients.gcClient(store.endpoint()).status(proven).getHeld());
         return proven.size() - held.cardinality();
     }
 
     /** Marks the result as unfinished if backups are missing: they may still be in transit, so the caller polls again. */
-    static VerificationView.Store lacking(VerificationView.Store read, int pieces) {
+    static VerificationView.Store withMissing(VerificationView.Store result, int pieces) {
         if (pieces == 0) {
-            return read;
+            return result;
         }
         return new VerificationView.Store(
-                read.site(),
-                read.endpoint(),
+                result.site(),
+                result.endpoint(),
                 false,
-                read.chunks(),
-                read.bytes(),
-                read.allBytes(),
-                read.found(),
-                read.left(),
-                read.pieces(),
+                result.chunks(),
+                result.bytes(),
+                result.allBytes(),
+                result.found(),
+                result.left(),
+                result.pieces(),
                 "lacks " + pieces + " of the backups that it should have");
     }
 
     private List<VerificationView.Piece> pieces(List<ChunkId> headers) {
-        return headers.isEmpty() ? List.of() : named(StateQueries.in(log.state()), headers);
+        return headers.isEmpty()
+                ? List.of()
+                : describeBackups(StateQueries.of(stateStore.state()), headers);
     }
 
     /**
      * Maps headers to backups and clients. A completed job takes precedence over one that ended early, whose header is only its
      * agent's claim.
      */
-    static List<VerificationView.Piece> named(StateQueries lookup, List<ChunkId> headers) {
+    static List<VerificationView.Piece> describeBackups(
+            StateQueries queries, List<ChunkId> headers) {
         Map<ChunkId, VerificationView.Piece> known = new HashMap<>();
-        for (JobRecord job : lookup.state().jobs()) {
+        for (JobRecord job : queries.state().jobs()) {
             job.pieceHeader()
                     .ifPresent(id ->
                             known.merge(
                                     id,
-                                    piece(lookup, job),
+                                    piece(queries, job),
                                     (before, now) -> job.row().isPresent() ? now : before));
         }
         return headers.stream().filter(known::containsKey).map(known::get).toList();
     }
 
-    private static VerificationView.Piece piece(StateQueries lookup, JobRecord job) {
+    private static VerificationView.Piece piece(StateQueries queries, JobRecord job) {
         UUID piece = job.row().map(r -> r.piece()).orElse(job.id());
         return new VerificationView.Piece(
-                piece, ApiViewFactory.clientName(lookup.state(), job.client()));
+                piece, ApiViewFactory.clientName(queries.state(), job.client()));
     }
 }

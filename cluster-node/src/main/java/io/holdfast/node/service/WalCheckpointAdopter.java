@@ -30,34 +30,34 @@ import java.util.stream.Stream;
 
 /** Applies {@link WalCheckpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
 final class WalCheckpointAdopter {
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
-    WalCheckpointAdopter(RaftClusterStateStore log, NodeRpcClients peers) {
-        this.log = log;
-        this.peers = peers;
+    WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
     }
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
-    void adoptCutOff(StateQueries lookup, JobRecord job) throws IOException {
-        Endpoint storage = lookup.physical(JobPlanner.location(job.job())).endpoint();
+    void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
+        Endpoint storage = queries.toPhysical(JobPlanner.location(job.job())).endpoint();
         Search search =
                 new Search(
                         Set.of(job.id()),
-                        endedBefore(lookup.state(), job.client(), job.openedMicros()),
+                        endedBefore(queries.state(), job.client(), job.openedMicros()),
                         Set.of());
-        for (PieceHeader checkpoint : lastCheckpoints(lookup.state(), storage, search)) {
-            adopt(lookup, checkpoint);
+        for (PieceHeader checkpoint : lastCheckpoints(queries.state(), storage, search)) {
+            adopt(queries, checkpoint);
         }
     }
 
     /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have shipped WAL long after it was cut off. */
     List<PieceHeader> findReturned(
-            StateQueries lookup, DivergenceReport report, UUID client, Endpoint storage)
+            StateQueries queries, DivergenceReport report, UUID client, Endpoint storage)
             throws IOException {
-        ClusterState state = lookup.state();
+        ClusterState state = queries.state();
         Map<UUID, Long> unfinished = WalJobRules.unfinishedAt(report, state, client);
-        Optional<Endpoint> returned = lookup.at(storage, report.epoch().site());
+        Optional<Endpoint> returned = queries.addressAt(storage, report.epoch().site());
         if (unfinished.isEmpty() || returned.isEmpty()) {
             return List.of();
         }
@@ -79,25 +79,25 @@ final class WalCheckpointAdopter {
      *
      * @return false if it has not yet reached the active site's store
      */
-    boolean adoptReturned(StateQueries lookup, PieceHeader checkpoint) throws IOException {
+    boolean adoptReturned(StateQueries queries, PieceHeader checkpoint) throws IOException {
         Endpoint storage =
-                lookup.physical(Identifier.parse(checkpoint.record().location())).endpoint();
-        boolean hasArrived = peers.storage(storage).holds(checkpoint.job(), checkpoint.id());
+                queries.toPhysical(Identifier.parse(checkpoint.record().location())).endpoint();
+        boolean hasArrived = rpcClients.storage(storage).holds(checkpoint.job(), checkpoint.id());
         if (hasArrived) {
-            adopt(lookup, checkpoint);
+            adopt(queries, checkpoint);
         }
         return hasArrived;
     }
 
-    private void adopt(StateQueries lookup, PieceHeader checkpoint) throws IOException {
+    private void adopt(StateQueries queries, PieceHeader checkpoint) throws IOException {
         CatalogRow row = WalCheckpoints.row(checkpoint);
-        if (JobPlanner.makerOf(log.state(), row.piece()).isEmpty()
-                && log.state().expiry(row.piece()).isEmpty()) {
-            peers.catalogOf(lookup, row.record()).record(row);
-            log.submit(
+        if (JobPlanner.findBackupJob(stateStore.state(), row.piece()).isEmpty()
+                && stateStore.state().expiry(row.piece()).isEmpty()) {
+            rpcClients.catalogOf(queries, row.record()).record(row);
+            stateStore.submit(
                     new StateCommand.PieceRecovered(
-                            WalCheckpoints.jobOf(lookup.state(), row).orElseThrow(),
-                            log.lineage()));
+                            WalCheckpoints.jobOf(queries.state(), row).orElseThrow(),
+                            stateStore.lineage()));
         }
     }
 
@@ -119,10 +119,10 @@ final class WalCheckpointAdopter {
     /** Reads a store's pieces backwards. @return the last whole checkpoint of each job that has one */
     private List<PieceHeader> lastCheckpoints(ClusterState state, Endpoint storage, Search search)
             throws IOException {
-        IOException silent = new IOException("Storage " + storage + " has no store");
+        IOException failure = new IOException("Storage " + storage + " has no store");
         for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
-                PoolMemberClient member = peers.member(store);
+                PoolMemberClient member = rpcClients.poolMember(store);
                 Set<UUID> wanted = new HashSet<>(search.jobs());
                 List<PieceHeader> found = new ArrayList<>();
                 for (ChunkId id :
@@ -139,16 +139,16 @@ final class WalCheckpointAdopter {
                                             wanted.contains(piece.job())
                                                     && WalCheckpoints.isCheckpoint(piece));
                     if (header.isPresent()
-                            && peers.storage(storage).holds(header.get().job(), id)) {
+                            && rpcClients.storage(storage).holds(header.get().job(), id)) {
                         wanted.remove(header.get().job());
                         found.add(header.get());
                     }
                 }
                 return found;
             } catch (IOException e) {
-                silent = e; // every member of a pool has all PIECE frames
+                failure = e; // every member of a pool has all PIECE frames
             }
         }
-        throw silent;
+        throw failure;
     }
 }

@@ -37,25 +37,25 @@ import java.util.stream.Stream;
 record WalJobRules(
         List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
     /** While no WAL follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
-    private static final Duration FIRST_BASE_PAUSE = Duration.ofSeconds(15);
+    private static final Duration INITIAL_BASE_DELAY = Duration.ofSeconds(15);
 
-    private static final Duration MAX_BASE_PAUSE = Duration.ofDays(1);
+    private static final Duration MAX_BASE_DELAY = Duration.ofDays(1);
 
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(5);
-    private static final Duration LONGEST_RETRY = Duration.ofMinutes(1);
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
     /** At this rate the next job waits {@link #THROTTLE_DELAY}, because the cluster state keeps a limited number of jobs. */
-    private static final int MOST_PER_HOUR = 30;
+    private static final int MAX_JOBS_PER_HOUR = 30;
 
-    private static final Duration THROTTLED = Duration.ofMinutes(5);
+    private static final Duration THROTTLE_DELAY = Duration.ofMinutes(5);
 
     /**
      * Delay after a job that was stopped early. The user may need a moment with no job running, for example to rename the
      * client.
      */
-    private static final Duration AFTER_STOP = Duration.ofSeconds(30);
+    private static final Duration RESTART_DELAY = Duration.ofSeconds(30);
 
-    private static final Duration FULL_LENGTH = Duration.ofMinutes(55);
+    private static final Duration FULL_JOB_DURATION = Duration.ofMinutes(55);
 
     static WalJobRules of(ClusterState state, UUID client, String source) {
         List<JobRecord> all =
@@ -75,8 +75,8 @@ record WalJobRules(
     }
 
     /** Restricts the jobs to one of the client's machines, since each machine's server has its own WAL history. */
-    WalJobRules on(Site machine, ClientResource client) {
-        Predicate<JobRecord> isOwn = job -> JobMachine.of(job, client) == machine;
+    WalJobRules forMachine(Site machine, ClientResource client) {
+        Predicate<JobRecord> isOwn = job -> JobMachine.siteOf(job, client) == machine;
         return new WalJobRules(
                 jobs.stream().filter(isOwn).toList(),
                 pieces.stream().filter(isOwn).toList(),
@@ -96,7 +96,7 @@ record WalJobRules(
             if (job.isLog()
                     && !job.recovered()
                     && job.epoch().equals(report.epoch())
-                    && sources.add(sourceOf(job) + " " + JobMachine.isOther(job))
+                    && sources.add(sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))
                     && job.row().isEmpty()) {
                 unfinished.put(job.id(), job.openedMicros());
             }
@@ -113,7 +113,7 @@ record WalJobRules(
 
     /** Checks the job's row, because a job with several sources completes even if this source failed. */
     private boolean hasBase(JobRecord job) {
-        return job.row().filter(row -> NamedSourcePlanner.has(row, server)).isPresent();
+        return job.row().filter(row -> NamedSourcePlanner.hasDump(row, server)).isPresent();
     }
 
     /** The newest attempt at a base backup, if it has ended without one. */
@@ -128,10 +128,10 @@ record WalJobRules(
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
-                .anyMatch(job -> lastBase().filter(base -> isUnknownTo(job, base)).isPresent());
+                .anyMatch(job -> lastBase().filter(base -> isTooLateFor(job, base)).isPresent());
     }
 
-    boolean baseRuns() {
+    boolean isBaseRunning() {
         return bases.stream().anyMatch(job -> job.state() == JobState.OPEN);
     }
 
@@ -139,10 +139,10 @@ record WalJobRules(
      * Whether the active site's machine was backed up since it took over. Until then it may have old data, and gets no
      * automatic base backup.
      */
-    boolean isOfActiveMachine(ClientResource client, Epoch epoch) {
+    boolean isActiveMachineBackedUp(ClientResource client, Epoch epoch) {
         return client.drAddress().isEmpty()
                 || Stream.concat(bases.stream().filter(this::hasBase), pieces.stream())
-                        .filter(job -> !JobMachine.isOther(job))
+                        .filter(job -> !JobMachine.isOnOtherMachine(job))
                         .findFirst()
                         .filter(job -> job.epoch().site() == epoch.site())
                         .isPresent();
@@ -150,7 +150,7 @@ record WalJobRules(
 
     /** Whether to start a base backup, given that the newest job could not go on without one. */
     boolean isBaseDue(Instant now) {
-        if (open().isPresent() || baseRuns() || hasNewBase()) {
+        if (openJob().isPresent() || isBaseRunning() || hasNewBase()) {
             return false;
         }
         if (bases.isEmpty()) {
@@ -163,8 +163,8 @@ record WalJobRules(
                 fruitless < (failedBase().isPresent() ? 1 : 2)
                         ? 0
                         : Math.min(
-                                FIRST_BASE_PAUSE.toMillis() << 2 * (fruitless - 1),
-                                MAX_BASE_PAUSE.toMillis());
+                                INITIAL_BASE_DELAY.toMillis() << 2 * (fruitless - 1),
+                                MAX_BASE_DELAY.toMillis());
         return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
     }
 
@@ -172,12 +172,12 @@ record WalJobRules(
         return Source.place(job.job().pairs().getFirst().input());
     }
 
-    Optional<JobRecord> open() {
+    Optional<JobRecord> openJob() {
         return jobs.stream().filter(job -> job.state() == JobState.OPEN).findFirst();
     }
 
     /** The newest job, if it has ended and left no backup. */
-    Optional<JobRecord> cutOff() {
+    Optional<JobRecord> interruptedJob() {
         return jobs.stream()
                 .findFirst()
                 .filter(job -> job.state() != JobState.OPEN)
@@ -187,26 +187,27 @@ record WalJobRules(
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return lastBase().isPresent() && !baseRuns(); // a WAL job would fail without a base backup
+            return lastBase().isPresent()
+                    && !isBaseRunning(); // a WAL job would fail without a base backup
         }
         JobRecord last = jobs.getFirst();
-        if (open().isPresent() || baseRuns() && pieces.isEmpty()) {
+        if (openJob().isPresent() || isBaseRunning() && pieces.isEmpty()) {
             return false;
         }
         // A new base backup may have fixed the last job's failure.
         if (!last.epoch().equals(epoch) || hasNewBase()) {
             return true;
         }
-        return now.toEpochMilli() - last.endedMicros() / 1000 >= pause(last).toMillis();
+        return now.toEpochMilli() - last.endedMicros() / 1000 >= delayAfter(last).toMillis();
     }
 
     /** Whether a base backup ended too late to help a job: after its start if it has failed, else after its end. */
-    private static boolean isUnknownTo(JobRecord job, JobRecord base) {
+    private static boolean isTooLateFor(JobRecord job, JobRecord base) {
         return base.endedMicros()
                 > (job.state() == JobState.FAILED ? job.openedMicros() : job.endedMicros());
     }
 
-    private Duration pause(JobRecord last) {
+    private Duration delayAfter(JobRecord last) {
         long hourBefore = last.endedMicros() - TimeUnit.HOURS.toMicros(1);
         // Earlier failures must not hold up a server that works again.
         if (jobs.stream()
@@ -215,23 +216,23 @@ record WalJobRules(
                                 last.state() != JobState.COMPLETE
                                         || job.state() == JobState.COMPLETE)
                         .count()
-                >= MOST_PER_HOUR) {
-            return THROTTLED;
+                >= MAX_JOBS_PER_HOUR) {
+            return THROTTLE_DELAY;
         }
-        if (last.workMillis() >= FULL_LENGTH.toMillis()) {
+        if (last.workMillis() >= FULL_JOB_DURATION.toMillis()) {
             return Duration.ZERO;
         }
         if (last.state() == JobState.COMPLETE || last.state() == JobState.CANCELLED) {
-            return AFTER_STOP;
+            return RESTART_DELAY;
         }
         long failures =
                 jobs.stream().takeWhile(job -> job.state() == JobState.FAILED).limit(10).count();
-        Duration pause = FIRST_RETRY.multipliedBy(1L << Math.max(0, failures - 1));
-        return pause.compareTo(LONGEST_RETRY) < 0 ? pause : LONGEST_RETRY;
+        Duration pause = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.max(0, failures - 1));
+        return pause.compareTo(MAX_RETRY_DELAY) < 0 ? pause : MAX_RETRY_DELAY;
     }
 
     /** Returns why no WAL is shipped while no job reports progress, or empty if the next job is about to. */
-    Optional<String> obstacle() {
+    Optional<String> blockingReason() {
         if (jobs.isEmpty()) {
             return lastBase().isPresent()
                     ? Optional.empty()

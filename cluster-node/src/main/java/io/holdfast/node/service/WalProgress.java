@@ -10,26 +10,26 @@ import java.util.SequencedMap;
 /** The checkpoints that the agent of one WAL job has reported, and which of them the other site has. Thread-safe. */
 final class WalProgress {
     /** While the other site is unreachable, older checkpoints are dropped. */
-    private static final int MOST_PENDING = 64;
+    private static final int MAX_PENDING = 64;
 
     private final SequencedMap<ChunkId, Instant> pending = new LinkedHashMap<>();
-    private Optional<ChunkId> replicated = Optional.empty();
+    private Optional<ChunkId> lastReplicated = Optional.empty();
     private Optional<Instant> storedUntil = Optional.empty();
     private Optional<Instant> protectedUntil = Optional.empty();
-    private Instant said = Instant.MIN;
+    private Instant lastReported = Instant.MIN;
 
     /** @param until by the database's clock; capped at {@code now}, so that a fast clock cannot hide a stall */
-    synchronized void reported(ChunkId checkpoint, Instant until, Instant now) {
-        if (until.equals(said)) {
+    synchronized void recordCheckpoint(ChunkId checkpoint, Instant until, Instant now) {
+        if (until.equals(lastReported)) {
             return;
         }
-        said = until;
+        lastReported = until;
         storedUntil = Optional.of(until.isAfter(now) ? now : until);
-        if (replicated.equals(Optional.of(checkpoint))) {
+        if (lastReplicated.equals(Optional.of(checkpoint))) {
             protectedUntil = storedUntil; // the database is idle
         } else {
             pending.put(checkpoint, storedUntil.get());
-            if (pending.size() > MOST_PENDING) {
+            if (pending.size() > MAX_PENDING) {
                 pending.pollFirstEntry();
             }
         }
@@ -41,10 +41,10 @@ final class WalProgress {
     }
 
     /** Records that the other site has this checkpoint, which includes the data of all earlier ones. */
-    synchronized void arrived(ChunkId checkpoint) {
+    synchronized void markReplicated(ChunkId checkpoint) {
         while (pending.containsKey(checkpoint)) {
             protectedUntil = Optional.of(pending.pollFirstEntry().getValue());
-            replicated = Optional.of(checkpoint);
+            lastReplicated = Optional.of(checkpoint);
         }
     }
 

@@ -60,51 +60,51 @@ public final class WalShipping {
     private static final Logger LOG = LoggerFactory.getLogger(WalShipping.class);
 
     /** Longer than the pause between two jobs, and than a restart of the database. */
-    private static final Duration LATE = Duration.ofMinutes(2);
+    private static final Duration MAX_LAG = Duration.ofMinutes(2);
 
     /** How long after a return a new leader still searches the returned store. */
     private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
 
     private static final List<Site> MACHINES = List.of(Site.LOCAL, Site.DR);
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
-    private final JobRunner jobs;
-    private final JobProgressTracker journal;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final JobRunner jobRunner;
+    private final JobProgressTracker progressTracker;
     private final InstantSource clock;
     private final WalCheckpointAdopter adopter;
     private final OtherMachineProbe otherMachines;
-    private final Map<UUID, WalProgress> progress = new ConcurrentHashMap<>();
+    private final Map<UUID, WalProgress> progressByJob = new ConcurrentHashMap<>();
 
     /** Interrupted jobs whose last checkpoint, if any, has been adopted. */
-    private final Set<UUID> settled = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> adoptedJobs = ConcurrentHashMap.newKeySet();
 
     /** The dedup domain that each job stores in. */
-    private final Map<UUID, UUID> domains = new ConcurrentHashMap<>();
+    private final Map<UUID, UUID> domainsByJob = new ConcurrentHashMap<>();
 
     /** The checkpoints that were found at returned sites, and have yet to arrive here. */
-    private final Map<Return, List<PieceHeader>> returned = new ConcurrentHashMap<>();
+    private final Map<Return, List<PieceHeader>> awaitedCheckpoints = new ConcurrentHashMap<>();
 
     private record Return(UUID lineage, long lastIndex, UUID client) {}
 
-    private final BooleanSupplier leads;
-    private volatile Instant leadsSince = Instant.MAX;
+    private final BooleanSupplier isLeader;
+    private volatile Instant leaderSince = Instant.MAX;
 
     public WalShipping(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            JobRunner jobs,
-            JobProgressTracker journal,
-            BooleanSupplier leads,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobRunner jobRunner,
+            JobProgressTracker progressTracker,
+            BooleanSupplier isLeader,
             InstantSource clock) {
-        this.leads = leads;
-        this.log = log;
-        this.peers = peers;
-        this.jobs = jobs;
-        this.journal = journal;
+        this.isLeader = isLeader;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.jobRunner = jobRunner;
+        this.progressTracker = progressTracker;
         this.clock = clock;
-        this.otherMachines = new OtherMachineProbe(peers);
-        this.adopter = new WalCheckpointAdopter(log, peers);
+        this.otherMachines = new OtherMachineProbe(rpcClients);
+        this.adopter = new WalCheckpointAdopter(stateStore, rpcClients);
     }
 
     /**
@@ -112,39 +112,41 @@ public final class WalShipping {
      *
      * @param keepAwake stops the node from idling while WAL is shipped
      */
-    public Runnable rounds(Runnable stir, Consumer<Requests.Backup> startBackup) {
-        leadsSince = clock.instant();
-        progress.clear();
-        settled.clear();
-        returned.clear();
-        return () -> round(stir, startBackup);
+    public Runnable newLeaderTask(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
+        leaderSince = clock.instant();
+        progressByJob.clear();
+        adoptedJobs.clear();
+        awaitedCheckpoints.clear();
+        return () -> round(keepAwake, startBackup);
     }
 
-    private void round(Runnable stir, Consumer<Requests.Backup> startBackup) {
-        StateQueries lookup = StateQueries.in(log.state());
-        ClusterState state = lookup.state();
+    private void round(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        ClusterState state = queries.state();
         Set<UUID> newest = new HashSet<>();
         for (JobRecord job : state.openJobs()) {
             if (job.isLog()) {
                 newest.add(job.id());
-                attempt(job.client(), () -> watch(lookup, job));
+                attempt(job.client(), () -> trackJob(queries, job));
             }
         }
-        for (Client client : lookup.clients()) {
+        for (Client client : queries.clients()) {
             for (String source : client.view().walSources()) {
-                stir.run();
+                keepAwake.run();
                 WalJobRules all = WalJobRules.of(state, client.id(), source);
                 for (Site machine : MACHINES) {
-                    WalJobRules rules = all.on(machine, client.view());
+                    WalJobRules rules = all.forMachine(machine, client.view());
                     rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
-                    attempt(client.id(), () -> resume(lookup, client, machine, rules, startBackup));
+                    attempt(
+                            client.id(),
+                            () -> resume(queries, client, machine, rules, startBackup));
                 }
-                attempt(client.id(), () -> adoptReturned(lookup, client, source));
+                attempt(client.id(), () -> adoptReturned(queries, client, source));
             }
         }
-        progress.keySet().retainAll(newest);
-        domains.keySet().retainAll(newest);
-        settled.retainAll(newest);
+        progressByJob.keySet().retainAll(newest);
+        domainsByJob.keySet().retainAll(newest);
+        adoptedJobs.retainAll(newest);
     }
 
     private interface Step {
@@ -159,46 +161,48 @@ public final class WalShipping {
         }
     }
 
-    private void watch(StateQueries lookup, JobRecord job) throws IOException {
+    private void trackJob(StateQueries queries, JobRecord job) throws IOException {
         boolean wanted =
-                lookup.client(job.client())
+                queries.client(job.client())
                                 .filter(c ->
                                         c.view().walSources().contains(WalJobRules.sourceOf(job)))
                                 .isPresent()
-                        && !hasServiceChanged(lookup.state(), job);
-        if (!wanted || hasOldKeys(lookup, job) || lookup.state().draining().isPresent()) {
-            jobs.cancel(job); // the job stores the remaining WAL and completes
+                        && !hasServiceChanged(queries.state(), job);
+        if (!wanted || hasOldKeys(queries, job) || queries.state().draining().isPresent()) {
+            jobRunner.cancel(job); // the job stores the remaining WAL and completes
         }
-        Progress said = journal.brief(job.id()).progress();
-        if (said.getCheckpoint().size() != ChunkId.BYTES || said.getCoveredSecond() <= 0) {
+        Progress reported = progressTracker.viewFromMemory(job.id()).progress();
+        if (reported.getCheckpoint().size() != ChunkId.BYTES || reported.getCoveredSecond() <= 0) {
             return;
         }
-        WalProgress known = progress.computeIfAbsent(job.id(), _ -> new WalProgress());
-        known.reported(
-                WireCodec.chunkId(said.getCheckpoint()),
-                Instant.ofEpochSecond(Math.min(said.getCoveredSecond(), 1L << 36)),
+        WalProgress known = progressByJob.computeIfAbsent(job.id(), _ -> new WalProgress());
+        known.recordCheckpoint(
+                WireCodec.chunkId(reported.getCheckpoint()),
+                Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)),
                 clock.instant());
         List<ChunkId> pending = known.pending();
         Endpoint storage = job.job().pairs().getFirst().output().endpoint();
-        if (!domains.containsKey(job.id())) {
-            peers.piece(
-                            lookup.physical(JobPlanner.location(job.job())).endpoint(),
-                            WireCodec.chunkId(said.getCheckpoint()))
-                    .ifPresent(piece -> domains.put(job.id(), piece.header().domain()));
+        if (!domainsByJob.containsKey(job.id())) {
+            rpcClients
+                    .findPiece(
+                            queries.toPhysical(JobPlanner.location(job.job())).endpoint(),
+                            WireCodec.chunkId(reported.getCheckpoint()))
+                    .ifPresent(piece -> domainsByJob.put(job.id(), piece.header().domain()));
         }
         Optional<Endpoint> other =
-                lookup.at(storage, lookup.state().epoch().site().peer())
-                        .filter(there -> !lookup.now(storage).equals(Optional.of(there)));
+                queries.addressAt(storage, queries.state().epoch().site().peer())
+                        .filter(there ->
+                                !queries.currentAddress(storage).equals(Optional.of(there)));
         // The other site adopts a checkpoint only of a job that it knows.
         if (!pending.isEmpty()
                 && other.isPresent()
-                && !lookup.state().hasOneSite()
-                && lookup.state().repl().mode() == ReplicationStatus.Mode.SYNC
-                && log.acknowledged().isRecorded(job, log::appliedIndex)) {
-            BitSet lacking = peers.storage(other.get()).lacks(job.id(), pending);
+                && !queries.state().hasOneSite()
+                && queries.state().repl().mode() == ReplicationStatus.Mode.SYNC
+                && stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex)) {
+            BitSet lacking = rpcClients.storage(other.get()).lacks(job.id(), pending);
             int last = lacking.previousClearBit(pending.size() - 1);
             if (last >= 0) {
-                known.arrived(pending.get(last));
+                known.markReplicated(pending.get(last));
             }
         }
     }
@@ -206,74 +210,81 @@ public final class WalShipping {
     /** A job's WAL is confirmed or not as a whole, so the job ends when another machine enters service. */
     private boolean hasServiceChanged(ClusterState state, JobRecord job) {
         String source = WalJobRules.sourceOf(job);
-        Site now = inService(state, job.client(), source);
-        return JobMachine.isOther(job)
+        Site now = machineInService(state, job.client(), source);
+        return JobMachine.isOnOtherMachine(job)
                 ? now == job.epoch().site()
-                : now != MachinesInService.of(state, job.client()).at(source, job.openedMicros());
+                : now
+                        != MachinesInService.of(state, job.client())
+                                .machineAt(source, job.openedMicros());
     }
 
-    private Site inService(ClusterState state, UUID client, String source) {
-        return MachinesInService.of(state, client).at(source, Moment.at(clock.instant()).micros());
+    private Site machineInService(ClusterState state, UUID client, String source) {
+        return MachinesInService.of(state, client)
+                .machineAt(source, Moment.at(clock.instant()).micros());
     }
 
-    private static Site addressed(StateQueries lookup, Client client) {
-        return MachinesInService.addressed(client.view(), lookup.state().epoch().site());
+    private static Site addressedMachine(StateQueries queries, Client client) {
+        return MachinesInService.addressedMachine(client.view(), queries.state().epoch().site());
     }
 
-    private static boolean getsBaseUnasked(StateQueries lookup, Client client, WalJobRules rules) {
-        return WalJobRules.of(lookup.state(), client.id(), WalSource.of(rules.server()))
-                .isOfActiveMachine(client.view(), lookup.state().epoch());
+    private static boolean allowsAutomaticBase(
+            StateQueries queries, Client client, WalJobRules rules) {
+        return WalJobRules.of(queries.state(), client.id(), WalSource.of(rules.server()))
+                .isActiveMachineBackedUp(client.view(), queries.state().epoch());
     }
 
     /** Whether the job's client has got new keys since the job began. A rotation replaces the key before it moves the client. */
-    private boolean hasOldKeys(StateQueries lookup, JobRecord job) {
-        UUID domain = domains.get(job.id());
+    private boolean hasOldKeys(StateQueries queries, JobRecord job) {
+        UUID domain = domainsByJob.get(job.id());
         return domain != null
-                && lookup.client(job.client())
-                        .filter(client -> !lookup.key(client).domain().equals(domain))
-                        .flatMap(client -> lookup.state().resource(client.id()))
+                && queries.client(job.client())
+                        .filter(client -> !queries.domainKey(client).domain().equals(domain))
+                        .flatMap(client -> queries.state().resource(client.id()))
                         .filter(stored ->
-                                DedupDomainMoveSender.of(lookup, stored.resource()).isPresent())
+                                DedupDomainMoveSender.deliverableMove(queries, stored.resource())
+                                        .isPresent())
                         .isPresent();
     }
 
     /** Whether the newest job cannot be continued without a new base backup. A new leader learns this only from the next job. */
-    private boolean needsBase(StateQueries lookup, WalJobRules rules) {
+    private boolean needsBase(StateQueries queries, WalJobRules rules) {
         return rules.jobs().stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
                 .anyMatch(job -> {
                     Outcome outcome =
-                            journal.heardEnd(job.id()) ? journal.brief(job.id()).outcome() : null;
-                    return hasOldKeys(lookup, job)
+                            progressTracker.hasOutcome(job.id())
+                                    ? progressTracker.viewFromMemory(job.id()).outcome()
+                                    : null;
+                    return hasOldKeys(queries, job)
                             || outcome != null && outcome.getTotals().getNeedsBaseBackup();
                 });
     }
 
-    private Optional<JobRecord> unsettled(WalJobRules rules) {
-        return rules.cutOff().filter(job -> !settled.contains(job.id()));
+    private Optional<JobRecord> jobToAdopt(WalJobRules rules) {
+        return rules.interruptedJob().filter(job -> !adoptedJobs.contains(job.id()));
     }
 
-    private void adoptReturned(StateQueries lookup, Client client, String source)
+    private void adoptReturned(StateQueries queries, Client client, String source)
             throws IOException {
-        for (DivergenceReport report : recentReturns(lookup.state())) {
+        for (DivergenceReport report : recentReturns(queries.state())) {
             Return key = new Return(report.lineage(), report.lastIndex(), client.id());
-            List<PieceHeader> found = returned.get(key);
+            List<PieceHeader> found = awaitedCheckpoints.get(key);
             if (found == null) {
                 found =
                         adopter.findReturned(
-                                lookup,
+                                queries,
                                 report,
                                 client.id(),
-                                JobPlanner.location(plan(lookup, client, source)).endpoint());
+                                JobPlanner.location(plan(queries, client, source)).endpoint());
             }
             List<PieceHeader> awaited = new ArrayList<>();
             for (PieceHeader checkpoint : found) {
-                if (!adopter.adoptReturned(lookup, checkpoint)) {
+                if (!adopter.adoptReturned(queries, checkpoint)) {
                     awaited.add(checkpoint);
                 }
             }
-            returned.put(key, awaited);
+            awaitedCheckpoints.put(key, awaited);
         }
     }
 
@@ -286,47 +297,47 @@ public final class WalShipping {
                 .toList();
     }
 
-    private Job plan(StateQueries lookup, Client client, String source) {
+    private Job plan(StateQueries queries, Client client, String source) {
         UUID id = Uuid7.of(clock.millis(), new SecureRandom());
-        return JobPlanner.backup(lookup, client, source, id, JobPlanner.pieceFor(id));
+        return JobPlanner.backup(queries, client, source, id, JobPlanner.pieceIdFor(id));
     }
 
     private void resume(
-            StateQueries lookup,
+            StateQueries queries,
             Client client,
             Site machine,
             WalJobRules rules,
             Consumer<Requests.Backup> startBackup)
             throws IOException {
         String source = WalSource.of(rules.server());
-        ClusterState state = lookup.state();
+        ClusterState state = queries.state();
         if (state.draining().isPresent()) {
             return;
         }
-        Optional<JobRecord> cut = unsettled(rules);
+        Optional<JobRecord> cut = jobToAdopt(rules);
         if (cut.isPresent()) {
             // Skip the store search if this leader saw the whole job and it reported no checkpoint.
-            if (cut.get().openedMicros() / 1000 <= leadsSince.toEpochMilli()
-                    || progress.containsKey(cut.get().id())) {
-                adopter.adoptCutOff(lookup, cut.get());
+            if (cut.get().openedMicros() / 1000 <= leaderSince.toEpochMilli()
+                    || progressByJob.containsKey(cut.get().id())) {
+                adopter.adoptInterrupted(queries, cut.get());
             }
-            settled.add(cut.get().id());
+            adoptedJobs.add(cut.get().id());
             return;
         }
-        if (lookup.unbacked(client, state.epoch().site()).isPresent()) {
+        if (queries.noBackupReason(client, state.epoch().site()).isPresent()) {
             return;
         }
-        boolean isOther = machine != addressed(lookup, client);
+        boolean isOther = machine != addressedMachine(queries, client);
         if (isOther
-                && (inService(state, client.id(), source) != machine
-                        || rules.open().isPresent()
-                        || !otherMachines.hasAnswered(lookup, client))) {
+                && (machineInService(state, client.id(), source) != machine
+                        || rules.openJob().isPresent()
+                        || !otherMachines.wasRecentlyReachable(queries, client))) {
             return;
         }
-        boolean needsBase = needsBase(lookup, rules);
+        boolean needsBase = needsBase(queries, rules);
         if (needsBase
                 && !isOther
-                && getsBaseUnasked(lookup, client, rules)
+                && allowsAutomaticBase(queries, client, rules)
                 && rules.isBaseDue(clock.instant())) {
             LOG.info(
                     "Client {} gets a base backup, since {} cannot be continued",
@@ -335,85 +346,91 @@ public final class WalShipping {
             startBackup.accept(
                     new Requests.Backup(
                             client.view().name(), WalSource.baseOf(source), "full", null, false));
-        } else if (!(needsBase && rules.baseRuns())
+        } else if (!(needsBase && rules.isBaseRunning())
                 && rules.isDue(state.epoch(), clock.instant())) {
-            Job job = plan(lookup, client, source);
-            JobPlanner.requirePossible(lookup, client, job);
+            Job job = plan(queries, client, source);
+            JobPlanner.requireRunnable(queries, client, job);
             if (isOther) {
                 job = JobMachine.onOtherMachine(job, Moment.at(clock.instant()).micros());
             }
-            log.submit(
+            stateStore.submit(
                     new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL),
                     job.id());
-            jobs.follow(job.id());
+            jobRunner.follow(job.id());
         }
     }
 
     /** Adds the WAL shipping status to a client's view. */
-    public ClientView described(ClientView view) {
-        StateQueries lookup = StateQueries.in(log.state());
+    public ClientView withWalStatus(ClientView view) {
+        StateQueries queries = StateQueries.of(stateStore.state());
         List<ClientView.Wal> all =
-                lookup.client(view.id()).stream()
+                queries.client(view.id()).stream()
                         .flatMap(client ->
                                 client.view().walSources().stream()
-                                        .map(source -> view(lookup, client, source)))
+                                        .map(source -> view(queries, client, source)))
                         .toList();
         return all.isEmpty() ? view : view.withWal(all);
     }
 
-    private ClientView.Wal view(StateQueries lookup, Client client, String source) {
-        WalJobRules all = WalJobRules.of(lookup.state(), client.id(), source);
-        WalJobRules serving = all.on(inService(lookup.state(), client.id(), source), client.view());
+    private ClientView.Wal view(StateQueries queries, Client client, String source) {
+        WalJobRules all = WalJobRules.of(queries.state(), client.id(), source);
+        WalJobRules serving =
+                all.forMachine(
+                        machineInService(queries.state(), client.id(), source), client.view());
         WalJobRules rules =
-                serving.open().isPresent()
+                serving.openJob().isPresent()
                         ? serving
-                        : all.on(addressed(lookup, client), client.view());
-        Optional<WalProgress> live = rules.open().map(job -> progress.get(job.id()));
-        Double stored = age(live, WalProgress::storedUntil, all.coveredUntil(false));
+                        : all.forMachine(addressedMachine(queries, client), client.view());
+        Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
+        Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
         Optional<String> problem =
-                lookup.unbacked(client, lookup.state().epoch().site())
+                queries.noBackupReason(client, queries.state().epoch().site())
                         .or(() ->
-                                live.isEmpty() ? obstacle(lookup, client, rules) : Optional.empty())
+                                live.isEmpty()
+                                        ? blockingReason(queries, client, rules)
+                                        : Optional.empty())
                         .or(() ->
                                 Optional.of("no job has stored any for minutes")
-                                        .filter(_ -> stored != null && stored > LATE.toSeconds()));
+                                        .filter(_ ->
+                                                stored != null && stored > MAX_LAG.toSeconds()));
         return new ClientView.Wal(
                 WalSource.baseOf(source),
                 stored,
-                age(live, WalProgress::protectedUntil, all.coveredUntil(true)),
+                lagSeconds(live, WalProgress::protectedUntil, all.coveredUntil(true)),
                 problem.orElse(null),
-                leads.getAsBoolean() ? isListing(lookup.state(), client, all) : null);
+                isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
     }
 
-    private boolean isListing(ClusterState state, Client client, WalJobRules rules) {
+    private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
         return MACHINES.stream()
-                        .anyMatch(
-                                machine -> unsettled(rules.on(machine, client.view())).isPresent())
+                        .anyMatch(machine ->
+                                jobToAdopt(rules.forMachine(machine, client.view())).isPresent())
                 || recentReturns(state).stream()
                         .anyMatch(report ->
                                 !List.of()
                                         .equals(
-                                                returned.get(
+                                                awaitedCheckpoints.get(
                                                         new Return(
                                                                 report.lineage(),
                                                                 report.lastIndex(),
                                                                 client.id()))));
     }
 
-    private Optional<String> obstacle(StateQueries lookup, Client client, WalJobRules rules) {
+    private Optional<String> blockingReason(
+            StateQueries queries, Client client, WalJobRules rules) {
         boolean hasTakenOver =
                 rules.jobs().isEmpty()
                         && rules.bases().isEmpty()
-                        && addressed(lookup, client) == Site.DR;
-        if (!needsBase(lookup, rules) && !hasTakenOver) {
-            return rules.obstacle();
+                        && addressedMachine(queries, client) == Site.DR;
+        if (!needsBase(queries, rules) && !hasTakenOver) {
+            return rules.blockingReason();
         }
         String next;
         if (rules.hasNewBase()) {
             next = ", which has just ended";
-        } else if (rules.baseRuns()) {
+        } else if (rules.isBaseRunning()) {
             next = ", which is running";
-        } else if (getsBaseUnasked(lookup, client, rules)) {
+        } else if (allowsAutomaticBase(queries, client, rules)) {
             next =
                     ", which starts by itself"
                             + rules.failedBase()
@@ -427,15 +444,15 @@ public final class WalShipping {
                             + client.view().name();
         }
         String why =
-                rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(lookup, job))
+                rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(queries, job))
                         ? "The client has new keys. WAL is shipped again after a new base backup"
-                        : rules.obstacle()
+                        : rules.blockingReason()
                                 .filter(_ -> !hasTakenOver)
                                 .orElse("It needs a new base backup");
         return Optional.of(why + next);
     }
 
-    private @Nullable Double age(
+    private @Nullable Double lagSeconds(
             Optional<WalProgress> live,
             Function<WalProgress, Optional<Instant>> until,
             Optional<Instant> catalogued) {
@@ -447,23 +464,23 @@ public final class WalShipping {
     }
 
     /** The servers whose WAL is not being shipped. Only the leader knows, once its jobs have reported. */
-    public Stream<Fact> facts() {
-        if (!leads.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leadsSince)) {
+    public Stream<Fact> healthFacts() {
+        if (!isLeader.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leaderSince)) {
             return Stream.empty();
         }
-        StateQueries lookup = StateQueries.in(log.state());
-        return lookup.clients().stream()
+        StateQueries queries = StateQueries.of(stateStore.state());
+        return queries.clients().stream()
                 .flatMap(client ->
                         client.view().walSources().stream()
-                                .map(source -> view(lookup, client, source))
+                                .map(source -> view(queries, client, source))
                                 .filter(wal -> wal.problem() != null)
                                 .filter(wal ->
                                         wal.storedSeconds() == null
-                                                || wal.storedSeconds() > LATE.toSeconds())
-                                .map(wal -> stopped(client.view().name(), wal)));
+                                                || wal.storedSeconds() > MAX_LAG.toSeconds())
+                                .map(wal -> stoppedFact(client.view().name(), wal)));
     }
 
-    private static Fact stopped(String client, ClientView.Wal wal) {
+    private static Fact stoppedFact(String client, ClientView.Wal wal) {
         return new Fact.Stated(
                 new Need(
                         "wal-stopped",

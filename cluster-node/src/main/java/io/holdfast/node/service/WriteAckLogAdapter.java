@@ -14,24 +14,24 @@ import java.util.UUID;
 
 /** Adapts this node's log and site state machine to {@link WriteAckWaiter}. */
 public record WriteAckLogAdapter(
-        RaftClusterStateStore log, SiteStateMachineDriver controller, InstantSource clock)
+        RaftClusterStateStore stateStore, SiteStateMachineDriver controller, InstantSource clock)
         implements WriteAckWaiter.Leader {
     @Override
     public long protectedIndex() {
-        return log.protectedIndex();
+        return stateStore.protectedIndex();
     }
 
     @Override
     public long appliedIndex() {
-        return log.appliedIndex();
+        return stateStore.appliedIndex();
     }
 
     @Override
-    public WriteAckRules.Lead lead(UUID lineage) {
-        if (!log.lineage().equals(lineage) || !log.leads()) {
+    public WriteAckRules.Lead leadership(UUID lineage) {
+        if (!stateStore.lineage().equals(lineage) || !stateStore.isLeader()) {
             return WriteAckRules.Lead.LOST;
         }
-        return controller.lead();
+        return controller.leadership();
     }
 
     /** Taken from the site state machine while this site is in command, otherwise from the cluster state. */
@@ -39,12 +39,12 @@ public record WriteAckLogAdapter(
     public ReplicationState replication() {
         return controller.state().mayCommand()
                 ? controller.state().replication()
-                : ReplicationState.valueOf(log.state().repl().mode().name());
+                : ReplicationState.valueOf(stateStore.state().repl().mode().name());
     }
 
     @Override
     public ClusterState state() {
-        return log.state();
+        return stateStore.state();
     }
 
     @Override
@@ -59,6 +59,6 @@ public record WriteAckLogAdapter(
 
     @Override
     public void await(long index, long millis) throws InterruptedException {
-        boolean _ = log.acknowledged().await(index, Duration.ofMillis(millis));
+        boolean _ = stateStore.ackProgress().await(index, Duration.ofMillis(millis));
     }
 }

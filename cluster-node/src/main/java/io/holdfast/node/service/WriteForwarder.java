@@ -17,25 +17,25 @@ final class WriteForwarder {
     /** This node's view of the current leadership. */
     interface Leadership {
         /** Whether this node leads, and may write. */
-        boolean serves();
+        boolean isLeader();
 
         /** Returns the leader, if it is another node and the request may be forwarded. */
         Optional<NodeApi> leader();
 
         /** Whether it is worth waiting for a leader. */
-        boolean mayHaveOneSoon();
+        boolean expectsLeaderSoon();
 
         /** Returns the error to throw when no leader is available. */
-        ApiException cannotServe();
+        ApiException noLeaderError();
     }
 
-    private final Leadership site;
-    private final Duration patience;
+    private final Leadership leadership;
+    private final Duration leaderTimeout;
 
     /** @param leaderTimeout how long a write waits for a leader */
-    WriteForwarder(Leadership site, Duration patience) {
-        this.site = site;
-        this.patience = patience;
+    WriteForwarder(Leadership leadership, Duration leaderTimeout) {
+        this.leadership = leadership;
+        this.leaderTimeout = leaderTimeout;
     }
 
     /**
@@ -43,24 +43,24 @@ final class WriteForwarder {
      *
      * @throws ApiException if no leader is found in time, in which case nothing was written
      */
-    <T> T write(Function<NodeApi, T> there, Supplier<T> here) {
-        long end = System.nanoTime() + patience.toNanos();
+    <T> T write(Function<NodeApi, T> remote, Supplier<T> local) {
+        long end = System.nanoTime() + leaderTimeout.toNanos();
         while (true) {
-            if (site.serves()) {
-                return here.get();
+            if (leadership.isLeader()) {
+                return local.get();
             }
-            Optional<NodeApi> leader = site.leader();
+            Optional<NodeApi> leader = leadership.leader();
             if (leader.isPresent()) {
-                return there.apply(leader.get());
+                return remote.apply(leader.get());
             }
-            if (!site.mayHaveOneSoon() || System.nanoTime() >= end) {
-                throw site.cannotServe();
+            if (!leadership.expectsLeaderSoon() || System.nanoTime() >= end) {
+                throw leadership.noLeaderError();
             }
             try {
                 Thread.sleep(POLL_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw site.cannotServe();
+                throw leadership.noLeaderError();
             }
         }
     }

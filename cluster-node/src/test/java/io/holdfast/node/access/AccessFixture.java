@@ -72,7 +72,7 @@ final class AccessFixture implements ApprovalClusterAccess {
 
     private final TestPki pki = new TestPki(TestCluster.CLUSTER);
     private final NodeApi gated =
-            Authorizer.before(
+            Authorizer.wrap(
                     new ApprovalGate(
                                     "l1",
                                     Apis.answering(this::answer),
@@ -123,7 +123,7 @@ final class AccessFixture implements ApprovalClusterAccess {
         UUID id = ClientOwnership.jobId(Uuid7.of(number, number, number), WWW);
         StateQueries record = cluster.lookup();
         cluster.open(
-                JobPlanner.backup(record, record.client("www"), id, JobPlanner.pieceFor(id)),
+                JobPlanner.backup(record, record.client("www"), id, JobPlanner.pieceIdFor(id)),
                 "backup",
                 WWW,
                 "full");

@@ -66,8 +66,8 @@ class ApprovalGateTest {
     }
 
     private List<StatusView.Need> needs() {
-        return HealthChecks.of(
-                ApprovalGate.facts(
+        return HealthChecks.evaluate(
+                ApprovalGate.healthFacts(
                                 fixture.cluster.reread().state(), fixture.revocations, fixture.now)
                         .toList(),
                 0);
@@ -157,7 +157,7 @@ class ApprovalGateTest {
         UUID expiry = waits(() -> again.expire(EXPIRE));
         fixture.assertForbidden(() -> approve(again, join), "another person");
 
-        fixture.now = fixture.now.plus(ApprovalQuorum.UNOPPOSED);
+        fixture.now = fixture.now.plus(ApprovalQuorum.SELF_APPROVAL_DELAY);
 
         assertThat(approve(again, join)).isEqualTo(State.DONE);
         fixture.assertForbidden(() -> approve(again, expiry), "another person");
@@ -176,7 +176,7 @@ class ApprovalGateTest {
 
         UUID second =
                 waits(() -> ada.release(new Requests.Release(AccessFixture.HOLD, "ada", null)));
-        fixture.now = fixture.now.plus(ApprovalQuorum.LIFE).plusSeconds(1);
+        fixture.now = fixture.now.plus(ApprovalQuorum.REQUEST_TTL).plusSeconds(1);
         assertThatThrownBy(() -> approve(sam, second)).hasMessageContaining("30 days");
 
         UUID third = waits(() -> ada.changeSite(new SiteApi.SiteChange("dr", List.of())));

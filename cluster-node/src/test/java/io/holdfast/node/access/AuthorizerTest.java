@@ -42,7 +42,7 @@ class AuthorizerTest {
     void whoIsNotKnownGetsNothing() {
         fixture.assertForbidden(
                 () ->
-                        Authorizer.before(Apis.of(fixture.fake), fixture::state, () -> fixture.now)
+                        Authorizer.wrap(Apis.of(fixture.fake), fixture::state, () -> fixture.now)
                                 .status(),
                 "not authenticated");
     }
@@ -137,7 +137,8 @@ class AuthorizerTest {
     void aBackupOperatorCannotFillTheRecord() {
         NodeApi bob = as("backup-operator");
         Resource group = fixture.view("group", "web").toResource();
-        Resource large = group.withOptional("note", "x".repeat((int) RecordGrowthLimit.RESOURCES));
+        Resource large =
+                group.withOptional("note", "x".repeat((int) RecordGrowthLimit.MAX_RESOURCE_BYTES));
         assertThatThrownBy(() -> bob.putResource(ResourceView.of(large, -1)))
                 .hasMessageContaining("MiB of the cluster state");
         assertThat(fixture.reached).isEmpty();
@@ -156,7 +157,7 @@ class AuthorizerTest {
         String path = "/" + "x".repeat(7_000);
         StateQueries record = fixture.cluster.lookup();
         for (int n = 0; n < ClusterState.MAX_JOBS / 2; n++) {
-            boolean isLong = n <= RecordGrowthLimit.JOBS / path.length();
+            boolean isLong = n <= RecordGrowthLimit.MAX_TOTAL_JOB_CHARS / path.length();
             if (n == 3_000) {
                 assertThatThrownBy(() ->
                                 bob.startBackup(new Requests.Backup("www", path, "full", null)))

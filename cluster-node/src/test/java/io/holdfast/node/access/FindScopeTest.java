@@ -19,7 +19,7 @@ class FindScopeTest {
         Rights own = Rights.parse("restore-operator:group=web");
         List<Object> asked = new ArrayList<>();
         NodeApi gated =
-                Authorizer.before(
+                Authorizer.wrap(
                         Apis.answering(call -> {
                             asked.add(call.argument());
                             return new FoundView(List.of(), 0, 0, 0, List.of());

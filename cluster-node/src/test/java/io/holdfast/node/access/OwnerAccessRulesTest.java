@@ -215,7 +215,7 @@ class OwnerAccessRulesTest {
         fixture.now = Instant.ofEpochMilli(fixture.cluster.now() / 1000);
         ThrowingCallable backUp =
                 () -> bob.startBackup(new Requests.Backup("www", null, "full", null));
-        for (int i = 0; i < OwnerAccessRules.JOBS_A_DAY; i++) {
+        for (int i = 0; i < OwnerAccessRules.MAX_JOBS_PER_DAY; i++) {
             fixture.ownersJob(
                     i, () -> assertThatThrownBy(backUp).hasMessageContaining("is running"));
         }

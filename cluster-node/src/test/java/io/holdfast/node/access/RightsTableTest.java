@@ -157,8 +157,7 @@ class RightsTableTest {
                             Caller.CURRENT,
                             Caller.operator("bob", Rights.parse(rights), null)
                                     .with(() -> FakeNodeApi.JOB))
-                    .run(() ->
-                            call.on(Authorizer.before(behind, fixture::state, () -> fixture.now)));
+                    .run(() -> call.on(Authorizer.wrap(behind, fixture::state, () -> fixture.now)));
             return true;
         } catch (Passed e) {
             return true;

@@ -35,8 +35,8 @@ class AuditDescriptionsTest {
     }
 
     private static Deed of(String method, Object request) {
-        return AuditDescriptions.together(
-                AuditDescriptions.asked("ada", method, request, ClusterState.empty()));
+        return AuditDescriptions.combine(
+                AuditDescriptions.describeRequest("ada", method, request, ClusterState.empty()));
     }
 
     @Test
@@ -46,7 +46,7 @@ class AuditDescriptionsTest {
                 cluster.state.epoch(),
                 new StateCommand.PutResource(alert("warning", "SECRET").toResource(), 0));
         assertThat(
-                        AuditDescriptions.asked(
+                        AuditDescriptions.describeRequest(
                                 "ada",
                                 "change",
                                 new Requests.Changes(
@@ -104,10 +104,10 @@ class AuditDescriptionsTest {
                                                         Map.of("slot.secret", "SECRET"),
                                                         null,
                                                         Map.of())),
-                                        AuditDescriptions.thrown(wish, malformed),
-                                        AuditDescriptions.thrown(
+                                        AuditDescriptions.withFailure(wish, malformed),
+                                        AuditDescriptions.withFailure(
                                                 wish, new IllegalStateException("SECRET")),
-                                        AuditDescriptions.thrown(
+                                        AuditDescriptions.withFailure(
                                                 wish,
                                                 new ApiException(
                                                         ApiException.Kind.USAGE,

@@ -136,7 +136,7 @@ class AuditLogSyncTest {
 
         cluster.leader = Optional.of("l1");
         ClusterState old = cluster.state;
-        d1.clerk.round();
+        d1.clerk.runRound();
         d1 = cluster.start("d1");
         d1.behind = Optional.of(old);
         d1.did("log out", 1);
@@ -169,7 +169,7 @@ class AuditLogSyncTest {
 
         l2.behind = Optional.empty();
         l1.did("afterwards", 1);
-        l1.clerk.round();
+        l1.clerk.runRound();
         assertThat(d1.problems())
                 .isNotEmpty()
                 .allMatch(p -> p.startsWith("600 audit entries of node l1 are missing after"));
@@ -214,11 +214,12 @@ class AuditLogSyncTest {
     void nobodySpeaksForAnotherNodeOrTakesItsPlace() {
         l1.did("expire", 1);
         List<String> forged = List.of(l1.spool.all().getFirst().line().replace("expire", "look"));
-        assertThatThrownBy(() -> d1.ask("l1").enterDeeds(new AuditApi.NotedDeeds(forged, false)))
+        assertThatThrownBy(
+                        () -> d1.clientFor("l1").enterDeeds(new AuditApi.NotedDeeds(forged, false)))
                 .hasMessageContaining("the node's own");
         assertThatThrownBy(() -> l1.api.enterDeeds(new AuditApi.NotedDeeds(forged, true)))
                 .hasMessageContaining("only nodes");
-        d1.ask("l1").enterDeeds(new AuditApi.NotedDeeds(forged, true));
+        d1.clientFor("l1").enterDeeds(new AuditApi.NotedDeeds(forged, true));
         cluster.settle();
         assertThat(l1.find("db0"))
                 .extracting(e -> e.action() + "/" + e.carriedBy())
@@ -238,7 +239,7 @@ class AuditLogSyncTest {
         l1.spool.note(new Deed("bob", "expire", "", Deed.Result.REFUSED, ""), Origin.NONE);
         cluster.settle();
         assertThat(d1.find("bob expire")).hasSize(1);
-        cluster.now = cluster.now.plus(RefusalAggregator.SPAN);
+        cluster.now = cluster.now.plus(RefusalAggregator.WINDOW);
         cluster.settle();
         assertThat(d1.find("log in")).hasSizeLessThan(100);
         assertThat(d1.find("log in").stream().mapToLong(AuditView::times).sum()).isEqualTo(1_000);
@@ -249,13 +250,13 @@ class AuditLogSyncTest {
         Files.createDirectories(d1.file(0));
         d1.did("log in", 1);
         cluster.settle();
-        assertThat(HealthChecks.of(d1.clerk.facts().toList(), 0))
+        assertThat(HealthChecks.evaluate(d1.clerk.healthFacts().toList(), 0))
                 .extracting(StatusView.Need::kind)
                 .containsExactly("audit-not-kept");
         assertThat(l1.find("log in")).hasSize(1);
         Files.delete(d1.file(0));
         cluster.settle();
-        assertThat(d1.clerk.facts()).isEmpty();
+        assertThat(d1.clerk.healthFacts()).isEmpty();
         assertThat(l1.problems()).isEmpty();
     }
 

@@ -116,7 +116,7 @@ class AuditOverRestTest {
                         "127.0.0.1",
                         0,
                         TlsMaterial.load(temp.resolve("c/nodes/" + node.id + "/identity")),
-                        AuditInterceptor.around(api, node.spool, node::state),
+                        AuditInterceptor.wrap(api, node.spool, node::state),
                         (_, _, _) -> {},
                         node.spool,
                         InstantSource.system(),
@@ -162,7 +162,7 @@ class AuditOverRestTest {
 
     @Test
     void whoAsksHowFarItIsIsNotNotedAgain() {
-        NodeApi api = AuditInterceptor.around(Apis.answering(_ -> null), l1.spool, l1::state);
+        NodeApi api = AuditInterceptor.wrap(Apis.answering(_ -> null), l1.spool, l1::state);
         Requests.Verify verify = new Requests.Verify(UUID.randomUUID(), null, true);
         ScopedValue.where(Caller.CURRENT, new Caller("operator", "poller", null))
                 .run(() -> {

@@ -88,7 +88,7 @@ final class MemoryCluster implements AutoCloseable {
     void settle() {
         for (int quiet = 0; quiet < 3; ) {
             long before = index;
-            nodes.values().stream().filter(n -> n.up).forEach(n -> n.clerk.round());
+            nodes.values().stream().filter(n -> n.up).forEach(n -> n.clerk.runRound());
             quiet = index == before ? quiet + 1 : 0;
             assertThat(index).as("entries without end").isLessThan(1_000);
         }
@@ -145,7 +145,7 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public String self() {
+        public String nodeId() {
             return id;
         }
 
@@ -170,17 +170,17 @@ final class MemoryCluster implements AutoCloseable {
         }
 
         @Override
-        public List<String> others() {
+        public List<String> otherNodes() {
             return nodes.keySet().stream().filter(n -> !n.equals(id)).toList();
         }
 
         @Override
-        public boolean isThere(String node) {
+        public boolean isReachable(String node) {
             return nodes.get(node).up;
         }
 
         @Override
-        public AuditApi ask(String node) {
+        public AuditApi clientFor(String node) {
             return Apis.answering(call ->
                     ScopedValue.where(Caller.CURRENT, new Caller("node", id, id))
                             .call(() -> call.on(nodes.get(node).api)));

@@ -312,10 +312,10 @@ public final class HistorySeeder {
         apply(
                 new StateCommand.JobOpened(
                         JobPlanner.backup(
-                                StateQueries.in(state),
+                                StateQueries.of(state),
                                 source.client(),
                                 id,
-                                JobPlanner.pieceFor(id)),
+                                JobPlanner.pieceIdFor(id)),
                         "backup",
                         source.client().id(),
                         "incremental"));
@@ -324,7 +324,8 @@ public final class HistorySeeder {
     }
 
     private PieceHeader complete(Source source, JobRecord job) {
-        CatalogRecord row = JobPlanner.row(StateQueries.in(state), job, source.bytes(), Map.of());
+        CatalogRecord row =
+                JobPlanner.catalogRow(StateQueries.of(state), job, source.bytes(), Map.of());
         PieceHeader piece =
                 PieceHeader.seal(
                         row, job.id(), false, Chunking.DEFAULT, source.root(), source.keys());

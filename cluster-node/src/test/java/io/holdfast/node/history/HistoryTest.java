@@ -169,7 +169,7 @@ class HistoryTest {
 
     private void roundAfter(Duration time) {
         cluster.pass(time);
-        leader.round();
+        leader.runRound();
     }
 
     private JobRecord backUp(int number) throws CatalogException {
@@ -186,13 +186,13 @@ class HistoryTest {
         JobRecord good = backUp(1);
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "no");
         cluster.complete(cluster.backup(CRIT, 3), 1, Map.of(JobRecord.LACKS, "/data"));
-        leader.round();
+        leader.runRound();
         assertThat(node.history(HistoryApi.Period.MONTH).total())
                 .isEqualTo(new Outcomes(1, 0, 0, 2, 0, 0, 500));
 
         cluster.expire(cluster.markProtected(good));
-        leader.round();
-        newLeader().round();
+        leader.runRound();
+        newLeader().runRound();
         assertThat(node.history(HistoryApi.Period.MONTH).total())
                 .isEqualTo(new Outcomes(1, 1, 0, 2, 0, 0, 500))
                 .isEqualTo(crit(Site.LOCAL).last24h());
@@ -205,7 +205,7 @@ class HistoryTest {
     @Test
     void theSumsOfADayOutliveItsJobsInTheRecord() throws Exception {
         JobRecord good = cluster.markProtected(backUp(1));
-        leader.round();
+        leader.runRound();
         for (int n = 0; n < ClusterState.MAX_JOBS; n++) {
             Job later =
                     new Job(
@@ -216,8 +216,8 @@ class HistoryTest {
         }
         assertThat(cluster.state().job(good.id())).isEmpty();
 
-        leader.round();
-        newLeader().round();
+        leader.runRound();
+        newLeader().runRound();
 
         assertThat(crit(Site.DR).total())
                 .extracting(Outcomes::good, Outcomes::atBoth, Outcomes::storedBytes)
@@ -231,14 +231,14 @@ class HistoryTest {
         dr.dead = true;
         cluster.complete(running);
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "DR never hears of it");
-        leader.round();
+        leader.runRound();
 
         cluster = forked;
         dr.dead = false;
         local.dead = true;
         leader = newLeader();
         cluster.complete(cluster.backup(CRIT, 3));
-        leader.round();
+        leader.runRound();
         assertThat(crit(Site.DR).total()).isEqualTo(new Outcomes(1, 0, 0, 0, 0, 1, 250));
 
         local.dead = false;
@@ -270,7 +270,7 @@ class HistoryTest {
                         CRIT,
                         "full"));
         cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 * * * *"));
-        new HistoryWriter(() -> cluster.reread().state(), this::at, this::stores, clock).round();
+        new HistoryWriter(() -> cluster.reread().state(), this::at, this::stores, clock).runRound();
 
         assertThat(crit(Site.DR).strip()).isEqualTo("nmml");
         assertThat(crit(Site.DR).total().missed())
@@ -315,14 +315,14 @@ class HistoryTest {
         assertThat(crit(Site.LOCAL).total().good()).as("from the other site").isOne();
         dr.dead = true;
         cluster.expire(second);
-        leader.round();
+        leader.runRound();
         assertThat(node(Site.LOCAL).history(HistoryApi.Period.MONTH).unknown())
                 .contains("127.50.4.4:9873");
         assertThat(sentence())
                 .startsWith("Can be restored up to 22:13 UTC today, at one site only.");
 
         dr.dead = false;
-        leader.round();
+        leader.runRound();
         assertThat(crit(Site.DR).total().good()).isEqualTo(2);
     }
 
@@ -332,7 +332,7 @@ class HistoryTest {
 
     @Test
     void aStoreIsFullWhenItsGrowthHasUsedUpWhatIsFree() {
-        leader.round();
+        leader.runRound();
         used = 50_000;
         roundAfter(Duration.ofDays(1));
         assertThat(node(Site.DR).storeForecasts().getFirst().sentence()).startsWith("No forecast");
@@ -347,7 +347,7 @@ class HistoryTest {
     @Test
     void sumsAreOfTheClientsThatTheCallerMaySee() throws Exception {
         backUp(1);
-        leader.round();
+        leader.runRound();
         for (var seen : Map.of("daily", 1L, "web", 0L).entrySet()) {
             Caller caller =
                     Caller.operator("eve", Rights.parse("viewer:group=" + seen.getKey()), "");
@@ -398,9 +398,9 @@ class HistoryTest {
                     JobState.COMPLETE,
                     "");
         }
-        leader.round();
+        leader.runRound();
         FeedApi.Page first = feed("", null);
-        long crit = PortalJobFeed.opaque(seal, CRIT);
+        long crit = PortalJobFeed.opaqueId(seal, CRIT);
         assertThat(Set.copyOf(first.runs()))
                 .extracting(
                         FeedApi.Run::system,
@@ -413,7 +413,7 @@ class HistoryTest {
         assertThat(ApiJson.print(first))
                 .doesNotContain(
                         "crit", "finance", "/data", CRIT.toString(), backup.id().toString());
-        long noncrit = PortalJobFeed.opaque(seal, TestCluster.NONCRIT);
+        long noncrit = PortalJobFeed.opaqueId(seal, TestCluster.NONCRIT);
         assertThat(feed("", noncrit).runs()).isEmpty();
 
         own(TestCluster.NONCRIT);
@@ -429,18 +429,18 @@ class HistoryTest {
     void aCursorOutlivesASiteAndGetsWhatThatAloneKnewWhenItIsBack() throws Exception {
         own(CRIT);
         backUp(1);
-        leader.round();
+        leader.runRound();
         String cursor = feed("", null).cursor();
         TestCluster forked = cluster.failover(new Epoch(2, Site.DR));
         dr.dead = true;
         cluster.end(cluster.backup(CRIT, 2), JobState.FAILED, "DR never hears of it");
-        leader.round();
+        leader.runRound();
 
         cluster = forked;
         dr.dead = false;
         local.dead = true;
         cluster.end(cluster.backup(CRIT, 3), JobState.CANCELLED, "");
-        newLeader().round();
+        newLeader().runRound();
         FeedApi.Page atDr = feed(cursor, null);
         assertThat(atDr.runs())
                 .extracting(FeedApi.Run::outcome)

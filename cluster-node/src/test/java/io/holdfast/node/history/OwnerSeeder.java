@@ -134,9 +134,9 @@ final class OwnerSeeder {
                                 Optional.empty())
                         .toResource(UUID.randomUUID()),
                 owned,
-                OwnerPortalData.of(
+                OwnerPortalData.toNote(
                         id, new OwnerPortalData.Preferences(OwnerApi.Settings.DEFAULT, "", 1)),
-                OwnerPortalData.answer(state, owned, person, false),
+                OwnerPortalData.handoverResponse(state, owned, person, false),
                 SignedVerdicts.of(
                         said,
                         new Signer(
@@ -173,7 +173,7 @@ final class OwnerSeeder {
             database.setAutoCommit(false);
             for (long system :
                     clients.stream()
-                            .map(client -> PortalJobFeed.opaque(seal, client.id()))
+                            .map(client -> PortalJobFeed.opaqueId(seal, client.id()))
                             .sorted()
                             .toList()) {
                 days.setLong(1, system);

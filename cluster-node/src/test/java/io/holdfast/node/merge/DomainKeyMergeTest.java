@@ -112,7 +112,7 @@ class DomainKeyMergeTest {
 
     private UUID domainOf(UUID client) {
         StateQueries lookup = sites.active().lookup();
-        return lookup.key(lookup.client(client).orElseThrow()).domain();
+        return lookup.domainKey(lookup.client(client).orElseThrow()).domain();
     }
 
     private void rotate(TestCluster site) {

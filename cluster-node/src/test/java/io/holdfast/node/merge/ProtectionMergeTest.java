@@ -188,7 +188,8 @@ class ProtectionMergeTest {
 
         assertThat(sites.merge().holds()).isEmpty();
         assertThat(sites.ours(SHOP)).isEqualTo(sites.theirs(SHOP));
-        assertThat(sites.active().lookup().keeping(SHOP)).isEqualTo(local.lookup().keeping(SHOP));
+        assertThat(sites.active().lookup().retentionOf(SHOP))
+                .isEqualTo(local.lookup().retentionOf(SHOP));
     }
 
     @Test
@@ -268,14 +269,17 @@ class ProtectionMergeTest {
     void applyingKeepsThisSitesConfirmationOfAMachine() {
         SplitSites sites = SplitSites.after(local);
         MachinesInService before = MachinesInService.of(local.state(), CRIT);
-        local.apply(before.with(List.of("/etc"), Site.DR, 1, _ -> 0).toCommand());
-        sites.active().apply(before.with(List.of("/data"), Site.DR, 2, _ -> 0).toCommand());
+        local.apply(before.withMachineInService(List.of("/etc"), Site.DR, 1, _ -> 0).toCommand());
+        sites.active()
+                .apply(
+                        before.withMachineInService(List.of("/data"), Site.DR, 2, _ -> 0)
+                                .toCommand());
 
         sites.apply(sites.merge().reports().getFirst().resources().getFirst().id());
 
         assertThat(
                         MachinesInService.of(sites.active().state(), CRIT)
-                                .unconfirmed(List.of("/etc", "/data"), Site.DR, 3))
+                                .unconfirmedSources(List.of("/etc", "/data"), Site.DR, 3))
                 .isEmpty();
     }
 

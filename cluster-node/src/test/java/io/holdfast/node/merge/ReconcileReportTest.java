@@ -43,7 +43,7 @@ class ReconcileReportTest {
         ClusterState state = active.state();
         return ReconcileReport.view(
                 state,
-                ReturnedSiteViews.forced(state).orElseThrow(),
+                ReturnedSiteViews.lastForcedFailover(state).orElseThrow(),
                 "CATCHUP",
                 _ -> false,
                 new ShipStatus.CatchUp(false, 2, 200, 1, 100));
@@ -78,7 +78,7 @@ class ReconcileReportTest {
         assertThat(view.forkLineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);
         assertThat(view.bytesMissing()).isEqualTo(200);
         assertThat(view.bytesMoved()).isEqualTo(100);
-        ReturnedSiteViews.requireSigned(active.state(), "ACTIVE");
+        ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE");
     }
 
     @Test
@@ -119,16 +119,16 @@ class ReconcileReportTest {
         split.lost.delete(TestCluster.NONCRIT);
         TestCluster active = split.returned();
         long seen = setting(active, ROW).ours().version();
-        StateCommand write = ReturnedChange.of(active.state(), ROW).write(seen).get();
+        StateCommand write = ReturnedChange.of(active.state(), ROW).toCommand(seen).get();
         assertThat(write).isEqualTo(new StateCommand.PutResource(row("127.50.4.10"), seen));
         active.apply(write);
         assertThat(setting(active, ROW).classification()).isEqualTo("IDENTICAL");
-        assertThat(ReturnedChange.of(active.state(), ROW).write(seen)).isEmpty();
-        assertThat(ReturnedChange.of(active.state(), NEW).write(0))
+        assertThat(ReturnedChange.of(active.state(), ROW).toCommand(seen)).isEmpty();
+        assertThat(ReturnedChange.of(active.state(), NEW).toCommand(0))
                 .contains(
                         new StateCommand.PutResource(
                                 client(NEW, "new", "127.10.11.24:3456"), StateCommand.NEW));
-        assertThat(ReturnedChange.of(active.state(), TestCluster.NONCRIT).write(1))
+        assertThat(ReturnedChange.of(active.state(), TestCluster.NONCRIT).toCommand(1))
                 .contains(new StateCommand.DeleteResource(TestCluster.NONCRIT, 1));
         assertThatThrownBy(() -> ReturnedChange.of(active.state(), TestCluster.CRIT))
                 .isInstanceOf(ApiException.class)
@@ -141,7 +141,7 @@ class ReconcileReportTest {
         split.lost.put(client(NEW, "new", "127.10.11.24:3456"));
         TestCluster active = split.returned();
         assertThat(view(active).needsSignature()).isTrue();
-        assertThatThrownBy(() -> ReturnedSiteViews.requireSigned(active.state(), "ACTIVE"))
+        assertThatThrownBy(() -> ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE"))
                 .isInstanceOfSatisfying(
                         ApiException.class,
                         e -> {
@@ -150,7 +150,7 @@ class ReconcileReportTest {
                         });
         active.apply(
                 new StateCommand.ReportSigned(TestCluster.LOCAL_LINEAGE, "ada", "not wanted here"));
-        ReturnedSiteViews.requireSigned(active.state(), "ACTIVE");
+        ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE");
         ReconcileView view = view(active);
         assertThat(view.needsSignature()).isFalse();
         assertThat(view.signature().who()).isEqualTo("ada");
@@ -183,12 +183,12 @@ class ReconcileReportTest {
                                 one.chunking())));
         Split split = Split.after(cluster);
         StateCommand.EpochChange forced =
-                ReturnedSiteViews.forced(split.active.state()).orElseThrow();
-        assertThat(ReturnedSiteViews.isComplete(split.active.state(), forced)).isFalse();
+                ReturnedSiteViews.lastForcedFailover(split.active.state()).orElseThrow();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isFalse();
         split.active.handOver("l1", split.lost);
-        assertThat(ReturnedSiteViews.isComplete(split.active.state(), forced)).isFalse();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isFalse();
         split.active.handOver("l3", split.lost);
-        assertThat(ReturnedSiteViews.isComplete(split.active.state(), forced)).isTrue();
+        assertThat(ReturnedSiteViews.isHandoverComplete(split.active.state(), forced)).isTrue();
         assertThat(view(split.active).handedOver()).containsExactly("l1", "l3");
     }
 

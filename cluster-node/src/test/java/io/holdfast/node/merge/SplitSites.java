@@ -83,7 +83,7 @@ record SplitSites(TestCluster lost, TestCluster active, TestCluster untouched) {
     }
 
     Resource apply(UUID id) {
-        change(id).write(StateCommand.ANY_VERSION).ifPresent(active::apply);
+        change(id).toCommand(StateCommand.ANY_VERSION).ifPresent(active::apply);
         assertThat(change(id).kind()).isEqualTo(DivergenceDetector.Kind.IDENTICAL);
         return ours(id);
     }

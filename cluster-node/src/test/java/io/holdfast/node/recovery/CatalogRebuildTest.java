@@ -72,7 +72,7 @@ class CatalogRebuildTest {
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
-                        .into(sites.local.catalog(), _ -> true, _ -> true);
+                        .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
             assertThat(
@@ -100,11 +100,11 @@ class CatalogRebuildTest {
                                     cluster.lookup().client("crit"),
                                     "pgwal://main",
                                     id,
-                                    JobPlanner.pieceFor(id)),
+                                    JobPlanner.pieceIdFor(id)),
                             "backup",
                             TestCluster.CRIT,
                             WalSource.LEVEL);
-            CatalogRecord row = JobPlanner.row(cluster.lookup(), open, 0, Map.of());
+            CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), open, 0, Map.of());
             Piece[] checkpoints =
                     Stream.of(10, 30, 20)
                             .map(size ->
@@ -136,11 +136,11 @@ class CatalogRebuildTest {
                             LogTail.of(TestCluster.LOCAL_LINEAGE, 1, 1000, saved, List.of()),
                             Instant.ofEpochMilli(cluster.now() / 1000),
                             UUID::randomUUID,
-                            findings::problem);
+                            findings::addProblem);
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", saved, findings)
-                        .into(sites.local.catalog(), _ -> true, forward::takes);
+                        .rebuildInto(sites.local.catalog(), _ -> true, forward::addBackup);
             }
 
             CatalogRow last = WalCheckpoints.row(checkpoints[1].header());
@@ -152,7 +152,7 @@ class CatalogRebuildTest {
                                     .pieces())
                     .extracting(piece -> piece.row())
                     .containsExactly(last);
-            assertThat(JobPlanner.makerOf(forward.state(), last.piece())).isPresent();
+            assertThat(JobPlanner.findBackupJob(forward.state(), last.piece())).isPresent();
         }
     }
 
@@ -161,9 +161,9 @@ class CatalogRebuildTest {
             RecoveryReport findings = TestFindings.unheard();
             CatalogRebuild rebuild =
                     new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
-            rebuild.into(sites.local.catalog(), _ -> true, _ -> true);
+            rebuild.rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             assertThat(TestFindings.text(findings)).contains("lacks chunks in this store");
-            return rebuild.hasAllAwaited();
+            return rebuild.hasAllExpectedBackups();
         }
     }
 
@@ -208,7 +208,7 @@ class CatalogRebuildTest {
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
-                        .into(sites.local.catalog(), _ -> true, _ -> true);
+                        .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
             assertThat(TestFindings.text(findings))
@@ -245,7 +245,7 @@ class CatalogRebuildTest {
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 new CatalogRebuild(store, "l1", sites.cluster.state(), findings)
-                        .into(sites.local.catalog(), _ -> true, _ -> true);
+                        .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
             }
 
             assertThat(
@@ -269,9 +269,9 @@ class CatalogRebuildTest {
 
             try (StoreReader store = new StoreReader(sites.local.folder())) {
                 var rebuild = new CatalogRebuild(store, "l1", sites.cluster.state(), findings);
-                rebuild.provingEachClientFor(Duration.ZERO)
-                        .into(sites.local.catalog(), _ -> true, _ -> true);
-                assertThat(rebuild.hasAllAwaited()).isFalse();
+                rebuild.withVerifyTimeout(Duration.ZERO)
+                        .rebuildInto(sites.local.catalog(), _ -> true, _ -> true);
+                assertThat(rebuild.hasAllExpectedBackups()).isFalse();
             }
 
             assertThat(TestFindings.text(findings)).contains("takes long: crit", "got 1 rows");

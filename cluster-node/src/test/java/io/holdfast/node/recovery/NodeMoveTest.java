@@ -101,7 +101,7 @@ class NodeMoveTest {
         Mbr mbr = MbrNodeBootstrap.read(node.mbr());
         assertThat(mbr.node("l1").orElseThrow().formerHosts())
                 .containsExactly("127.61.1.44", "127.61.1.50");
-        assertThat(PostRecoveryFailover.kept(node.data()))
+        assertThat(PostRecoveryFailover.readSavedTails(node.data()))
                 .singleElement()
                 .satisfies(tail -> assertThat(tail.materialize().mbr()).contains(mbr));
         assertThat(Pem.readCertificates(second).getFirst().getSubjectAlternativeNames())

@@ -62,7 +62,7 @@ class NodeRecoveryTest {
     }
 
     static List<UUID> listed(NodeConfig node) throws Exception {
-        try (CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.database(node))) {
+        try (CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.databaseConfig(node))) {
             return catalog.list(CatalogFilter.all(), Optional.empty(), 100).pieces().stream()
                     .map(p -> p.row().piece())
                     .toList();
@@ -116,7 +116,7 @@ class NodeRecoveryTest {
         ClusterState state =
                 LogTailFile.read(node.data().resolve("site/tail-" + lost.tail().lineage()))
                         .materialize();
-        EndedJobPieces ended = StoreGcClients.ended(state, Long.MAX_VALUE);
+        EndedJobPieces ended = StoreGcClients.endedJobPieces(state, Long.MAX_VALUE);
         assertThat(backups)
                 .allSatisfy(p ->
                         assertThat(ended.pieces()).containsEntry(p.job(), Optional.of(p.id())));
@@ -124,7 +124,7 @@ class NodeRecoveryTest {
         assertThat(state.job(running.job()).orElseThrow().isGoodBackup()).isTrue();
         assertThat(state.job(shrunk.job()).orElseThrow().isGoodBackup()).isFalse();
         assertThat(state.holdOn(ofLate.record().piece(), late.client())).isPresent();
-        assertThat(JobPlanner.keyOf(StateQueries.in(state), ofLate.record()).domain())
+        assertThat(JobPlanner.domainKeyOf(StateQueries.of(state), ofLate.record()).domain())
                 .isEqualTo(ofLate.domain());
 
         assertThat(withMbr(lost, "recover", "--dir", bare, "--yes").err())
@@ -133,7 +133,7 @@ class NodeRecoveryTest {
         assertThat(EpochGuard.open(folder.resolve("again/nodes/l1/data/promise")).max().n())
                 .isGreaterThanOrEqualTo(
                         EpochGuard.open(node.data().resolve("promise")).max().n()
-                                + RecoveryPlan.LEAP);
+                                + RecoveryPlan.MIN_EPOCH_LEAP);
     }
 
     @Test

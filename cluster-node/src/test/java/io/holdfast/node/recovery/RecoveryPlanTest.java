@@ -66,7 +66,7 @@ class RecoveryPlanTest {
 
     private static String plan(Set<String> lost, NodeDescription... answers) {
         RecoveryPlan plan = RecoveryPlan.of(MBR, "l1", List.of(answers), lost);
-        return plan.way() + plan.with().map(node -> " " + node.node()).orElse("");
+        return plan.strategy() + plan.peer().map(node -> " " + node.node()).orElse("");
     }
 
     @Test
@@ -105,7 +105,7 @@ class RecoveryPlanTest {
 
     @Test
     void onlyARecoveredNodeIsFollowed() {
-        Epoch leap = RecoveryPlan.leap(TestCluster.FIRST, Site.LOCAL, new SplittableRandom(1));
+        Epoch leap = RecoveryPlan.leapEpoch(TestCluster.FIRST, Site.LOCAL, new SplittableRandom(1));
         assertThat(leap.mayFollow(TestCluster.FIRST)).isTrue();
         assertThat(plan(Set.of(), says("l2", "STANDBY", false, Optional.empty(), leap)))
                 .isEqualTo("FOLLOW l2");

@@ -173,7 +173,7 @@ public final class StoredCluster implements AutoCloseable {
 
     /** Begins a backup in the record. */
     JobRecord open(ClientKeys client) {
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries lookup = StateQueries.of(state);
         UUID id = Uuid7.of(System.currentTimeMillis(), random);
         apply(
                 new StateCommand.JobOpened(
@@ -181,7 +181,7 @@ public final class StoredCluster implements AutoCloseable {
                                 lookup,
                                 lookup.client(client.client()).orElseThrow(),
                                 id,
-                                JobPlanner.pieceFor(id)),
+                                JobPlanner.pieceIdFor(id)),
                         "backup",
                         client.client(),
                         "full"));
@@ -221,8 +221,8 @@ public final class StoredCluster implements AutoCloseable {
                                     new byte[0], PLAIN, manifest.directory(folders)));
             PieceHeader header =
                     PieceHeader.seal(
-                            JobPlanner.row(
-                                    StateQueries.in(state),
+                            JobPlanner.catalogRow(
+                                    StateQueries.of(state),
                                     job,
                                     (long) files * Long.BYTES,
                                     Map.of("files", Integer.toString(files))),

@@ -33,7 +33,8 @@ class ClusterEventLoggerTest {
                                         command),
                                 1_000_000);
         return applied.events().stream()
-                .flatMap(e -> ClusterEventLogger.line(StateQueries.in(applied.state()), e).stream())
+                .flatMap(e ->
+                        ClusterEventLogger.describe(StateQueries.of(applied.state()), e).stream())
                 .toList();
     }
 

@@ -66,7 +66,8 @@ class LeaderBackgroundTasksTest {
     /** Otherwise the own site, promoted again from two of its logs, might lack a protected entry. */
     @Test
     void protectedNeedsAnotherMemberOfTheOwnSite() {
-        SiteAckTracker book = LeaderBackgroundTasks.book(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
+        SiteAckTracker book =
+                LeaderBackgroundTasks.newAckTracker(six(), Site.LOCAL, "l1", LINEAGE, FIRST);
         enter(book, "d1", "d2", "d3");
         assertThat(book.protectedIndex()).isEqualTo(-1);
         enter(book, "l3");
@@ -99,7 +100,8 @@ class LeaderBackgroundTasksTest {
     private static RaftMember adopted(Mbr mbr, List<RaftMember> now, String node) {
         NodeAddress address = mbr.node(node).orElseThrow();
         Site of = mbr.siteOf(node).orElseThrow();
-        return RaftMembershipManager.layout(mbr, Site.LOCAL, now, address, standby(node, of));
+        return RaftMembershipManager.membershipFor(
+                mbr, Site.LOCAL, now, address, standby(node, of));
     }
 
     /** Two and two voters would leave local without a majority of its own when DR is lost. */
@@ -123,7 +125,8 @@ class LeaderBackgroundTasksTest {
     @Test
     void aSiteOfOneMemberNeedsTheOtherSiteOnly() {
         SiteAckTracker book =
-                LeaderBackgroundTasks.book(TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
+                LeaderBackgroundTasks.newAckTracker(
+                        TestCluster.mbr(), Site.DR, "d1", LINEAGE, FIRST);
         enter(book, "l1");
         assertThat(book.protectedIndex()).isEqualTo(9);
     }

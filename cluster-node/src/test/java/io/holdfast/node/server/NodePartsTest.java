@@ -15,7 +15,8 @@ class NodePartsTest {
 
     @Test
     void anUnboundAuthorityPermitsNothingAndFailsTheStart() {
-        SiteAuthority authority = new SiteAuthority(parts.late(SiteStateMachineDriver.class));
+        SiteAuthority authority =
+                new SiteAuthority(parts.lateReference(SiteStateMachineDriver.class));
 
         assertThat(authority.mayCommand()).isFalse();
         assertThat(authority.serves()).isFalse();
@@ -27,7 +28,7 @@ class NodePartsTest {
 
     @Test
     void aReferenceIsBoundOnce() {
-        var late = parts.late(String.class);
+        var late = parts.lateReference(String.class);
         late.bind("first");
         parts.requireBound();
 

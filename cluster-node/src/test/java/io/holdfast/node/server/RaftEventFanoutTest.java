@@ -15,7 +15,7 @@ class RaftEventFanoutTest {
     void forwardsEveryKindOfEvent() throws Exception {
         List<Method> received = new ArrayList<>();
         RaftEventFanout fanout = new RaftEventFanout();
-        fanout.to(
+        fanout.addListener(
                 (RaftHostEventListener)
                         Proxy.newProxyInstance(
                                 getClass().getClassLoader(),

@@ -29,7 +29,7 @@ class AddressChainCheckTest {
         "127.50.4.22,127.60.0.1"
     })
     void aRowThatMakesACycleOrAChainIsRefused(String local, String remote) {
-        assertThatThrownBy(() -> AddressChainCheck.require(cluster.state(), row(local, remote)))
+        assertThatThrownBy(() -> AddressChainCheck.check(cluster.state(), row(local, remote)))
                 .hasMessageContaining("mapped to another one");
     }
 
@@ -38,7 +38,7 @@ class AddressChainCheckTest {
         Resource client =
                 TestCluster.client("web", "127.10.11.30:3456", "127.10.11.45:3456")
                         .toResource(UUID.randomUUID());
-        assertThatThrownBy(() -> AddressChainCheck.require(cluster.state(), client))
+        assertThatThrownBy(() -> AddressChainCheck.check(cluster.state(), client))
                 .hasMessageContaining("127.10.11.45");
     }
 
@@ -46,10 +46,10 @@ class AddressChainCheckTest {
     void anExistingChainIsReportedAndBlocksNothing() {
         cluster.put(row("127.50.4.22", "127.60.0.1"));
 
-        assertThat(AddressChainCheck.facts(cluster.state())).hasSize(1);
-        AddressChainCheck.require(cluster.state(), row("127.10.11.99", "127.50.4.99"));
+        assertThat(AddressChainCheck.healthFacts(cluster.state())).hasSize(1);
+        AddressChainCheck.check(cluster.state(), row("127.10.11.99", "127.50.4.99"));
 
         cluster.set(TestCluster.CRIT, Map.of("retired", "true"));
-        assertThat(AddressChainCheck.facts(cluster.state())).isEmpty();
+        assertThat(AddressChainCheck.healthFacts(cluster.state())).isEmpty();
     }
 }

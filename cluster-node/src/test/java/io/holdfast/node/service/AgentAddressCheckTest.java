@@ -23,14 +23,16 @@ class AgentAddressCheckTest {
     @Test
     void aClientIsNotGivenAnothersAddress() {
         Resource moved = with(other, "address", crit.info().get("address"));
-        assertThat(agents.taken(Optional.of(other), moved))
+        assertThat(agents.findConflict(Optional.of(other), moved))
                 .hasValue("address 127.10.11.22:3456 is already used by client crit");
-        assertThat(agents.taken(Optional.of(other), with(moved, "retired", "true"))).isEmpty();
-        assertThat(agents.taken(Optional.of(with(moved, "retired", "true")), moved))
+        assertThat(agents.findConflict(Optional.of(other), with(moved, "retired", "true")))
+                .isEmpty();
+        assertThat(agents.findConflict(Optional.of(with(moved, "retired", "true")), moved))
                 .as("one that comes back")
                 .isPresent();
-        assertThat(agents.taken(Optional.of(moved), moved)).as("it was so").isEmpty();
-        assertThat(agents.taken(Optional.of(crit), with(crit, "address", "127.0.0.1:1"))).isEmpty();
+        assertThat(agents.findConflict(Optional.of(moved), moved)).as("it was so").isEmpty();
+        assertThat(agents.findConflict(Optional.of(crit), with(crit, "address", "127.0.0.1:1")))
+                .isEmpty();
     }
 
     /** In a file, a client with another name is another client. */
@@ -46,6 +48,6 @@ class AgentAddressCheckTest {
                         crit.info(),
                         crit.catalog(),
                         crit.optional());
-        assertThat(agents.taken(Optional.empty(), renamed)).isPresent();
+        assertThat(agents.findConflict(Optional.empty(), renamed)).isPresent();
     }
 }

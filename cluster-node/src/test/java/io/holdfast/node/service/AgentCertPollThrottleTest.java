@@ -13,7 +13,7 @@ class AgentCertPollThrottleTest {
     private final List<Integer> agents = IntStream.range(0, 10_000).boxed().toList();
 
     private List<Integer> at(int second) {
-        return pace.next(agents, _ -> true, TimeUnit.SECONDS.toNanos(second));
+        return pace.acquire(agents, _ -> true, TimeUnit.SECONDS.toNanos(second));
     }
 
     @Test
@@ -24,9 +24,9 @@ class AgentCertPollThrottleTest {
             assertThat(now)
                     .hasSize(
                             second == 0
-                                    ? AgentCertPollThrottle.AT_FIRST
-                                    : AgentCertPollThrottle.PER_SECOND);
-            now.forEach(_ -> pace.ended());
+                                    ? AgentCertPollThrottle.MAX_BURST
+                                    : AgentCertPollThrottle.POLLS_PER_SECOND);
+            now.forEach(_ -> pace.release());
             asked.addAll(now);
         }
         assertThat(asked).isEqualTo(agents);
@@ -34,15 +34,15 @@ class AgentCertPollThrottleTest {
 
     @Test
     void visitsToSilentMachinesDoNotPileUp() {
-        assertThat(at(0)).hasSize(AgentCertPollThrottle.AT_FIRST);
+        assertThat(at(0)).hasSize(AgentCertPollThrottle.MAX_BURST);
         assertThat(at(60)).isEmpty();
-        pace.ended();
-        assertThat(at(61)).containsExactly(AgentCertPollThrottle.AT_FIRST);
+        pace.release();
+        assertThat(at(61)).containsExactly(AgentCertPollThrottle.MAX_BURST);
     }
 
     @Test
     void theOneThatIsDueIsFoundAtOnce() {
-        assertThat(pace.next(agents, agent -> agent == 9_999, 0)).containsExactly(9_999);
-        assertThat(pace.next(agents, agent -> agent == 7, 0)).containsExactly(7);
+        assertThat(pace.acquire(agents, agent -> agent == 9_999, 0)).containsExactly(9_999);
+        assertThat(pace.acquire(agents, agent -> agent == 7, 0)).containsExactly(7);
     }
 }

@@ -43,9 +43,9 @@ class AgentLivenessMonitorTest {
     private List<StatusView.Need> after(int rounds) {
         for (int n = 0; n < rounds; n++) {
             cluster.pass(Duration.ofSeconds(30));
-            watch.round();
+            watch.probeAgents();
         }
-        return HealthChecks.of(watch.facts().toList(), cluster.now());
+        return HealthChecks.evaluate(watch.healthFacts().toList(), cluster.now());
     }
 
     @Test
@@ -88,7 +88,7 @@ class AgentLivenessMonitorTest {
     @Test
     void aRoundCostsTheSameWithManyClientsAndAllHaveTheirTurn() {
         cluster.set(TestCluster.CRIT, Map.of("retired", "true"));
-        int many = 4 * AgentLivenessMonitor.KNOCKS;
+        int many = 4 * AgentLivenessMonitor.PROBE_BATCH_SIZE;
         for (int n = 0; n < many; n++) {
             UUID id = new UUID(7, n);
             cluster.put(TestCluster.client("c" + n, "127.10.12." + n + ":3456", "").toResource(id));
@@ -97,7 +97,7 @@ class AgentLivenessMonitorTest {
         for (int round = 0; round < 10; round++) {
             knocked.clear();
             after(1);
-            assertThat(knocked).hasSizeLessThanOrEqualTo(2 * AgentLivenessMonitor.KNOCKS);
+            assertThat(knocked).hasSizeLessThanOrEqualTo(2 * AgentLivenessMonitor.PROBE_BATCH_SIZE);
         }
         assertThat(after(0)).hasSize(many);
     }
@@ -107,9 +107,9 @@ class AgentLivenessMonitorTest {
         Endpoint address;
         try (ServerSocket agent = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             address = Endpoint.of("127.0.0.1", agent.getLocalPort());
-            assertThat(NodeRpcClients.listens(address)).isTrue();
+            assertThat(NodeRpcClients.isListening(address)).isTrue();
         }
-        assertThat(NodeRpcClients.listens(address)).isFalse();
+        assertThat(NodeRpcClients.isListening(address)).isFalse();
     }
 
     @Test
@@ -117,9 +117,9 @@ class AgentLivenessMonitorTest {
         cluster.put(
                 TestCluster.client("new", "127.10.12.1:3456", "")
                         .toResource(Uuid7.of(cluster.now() / 1000, new Random(1))));
-        watch.tryNewAgents();
+        watch.probeNewAgents();
         cluster.pass(Duration.ofSeconds(3));
-        watch.tryNewAgents();
+        watch.probeNewAgents();
         assertThat(after(0))
                 .singleElement()
                 .asString()

@@ -198,7 +198,7 @@ class CertificateManagerTest {
             await(() -> Files.exists(agent.resolve("data/revocations")));
             assertThat(Files.readString(agent.resolve("data/revocations"))).contains("node/d1");
             await(() ->
-                    certificates.known().stream()
+                    certificates.knownCertificates().stream()
                             .anyMatch(c ->
                                     c.identity().equals("agent/" + CLIENT) && c.until() != null));
         }
@@ -275,10 +275,10 @@ class CertificateManagerTest {
                         PASSPHRASE,
                         InstantSource.system(),
                         new SecureRandom());
-        List<CertificateView> before = certificates.known();
+        List<CertificateView> before = certificates.knownCertificates();
         assertThat(before.stream().map(CertificateView::identity))
                 .contains("node/l1", "storage/l1", "issuer/l1", "issuer/members", "root");
-        assertThat(certificates.ending()).isEmpty();
+        assertThat(certificates.expiringSoon()).isEmpty();
         List<String> chains = new java.util.ArrayList<>();
         for (CertificateView c : before) {
             if (c.chain() != null) {

@@ -24,7 +24,7 @@ class ChangeImpactAnalyzerTest {
     private ClusterState after(StateCommand... commands) {
         ChangeImpactAnalyzer.DryRun trial = new ChangeImpactAnalyzer.DryRun(now, Instant.EPOCH);
         for (StateCommand command : commands) {
-            trial.take("it", command, refused);
+            trial.apply("it", command, refused);
         }
         return trial.state();
     }
@@ -54,44 +54,44 @@ class ChangeImpactAnalyzerTest {
 
     @Test
     void whoIsBackedUpNoMoreIsNamed() {
-        StateQueries before = StateQueries.in(now);
+        StateQueries before = StateQueries.of(now);
         Resource client = first(Resource.Type.CLIENT);
         assertThat(
-                        ChangeImpactAnalyzer.stopped(
-                                before, StateQueries.in(after(put(client, "retired", "true")))))
+                        ChangeImpactAnalyzer.unscheduledClients(
+                                before, StateQueries.of(after(put(client, "retired", "true")))))
                 .containsExactly(client.name());
         Resource schedule = first(Resource.Type.SCHEDULE);
         assertThat(
-                        ChangeImpactAnalyzer.stopped(
+                        ChangeImpactAnalyzer.unscheduledClients(
                                 before,
-                                StateQueries.in(after(put(schedule, "level", "rehearsal")))))
+                                StateQueries.of(after(put(schedule, "level", "rehearsal")))))
                 .as("a schedule of rehearsals backs nobody up")
                 .contains(client.name());
-        assertThat(ChangeImpactAnalyzer.stopped(before, before)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.unscheduledClients(before, before)).isEmpty();
     }
 
     @Test
     void whatDrCanDialNoMoreIsNamed() {
-        StateQueries before = StateQueries.in(now);
+        StateQueries before = StateQueries.of(now);
         StateCommand[] all =
                 now.resources(Resource.Type.REPLICATION).stream()
                         .map(r ->
                                 new StateCommand.DeleteResource(
                                         r.resource().id(), StateCommand.ANY_VERSION))
                         .toArray(StateCommand[]::new);
-        assertThat(ChangeImpactAnalyzer.unreachable(before, StateQueries.in(after(all))))
+        assertThat(ChangeImpactAnalyzer.newlyUnreachable(before, StateQueries.of(after(all))))
                 .isNotEmpty();
-        assertThat(ChangeImpactAnalyzer.unreachable(before, before)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.newlyUnreachable(before, before)).isEmpty();
     }
 
     @Test
     void aLockIsNamedOnlyWhereItGrows() {
         Resource policy = first(Resource.Type.POLICY);
-        StateQueries before = StateQueries.in(now);
-        StateQueries locked = StateQueries.in(after(put(policy, "lock", "P30D")));
-        assertThat(ChangeImpactAnalyzer.locked(before, locked))
+        StateQueries before = StateQueries.of(now);
+        StateQueries locked = StateQueries.of(after(put(policy, "lock", "P30D")));
+        assertThat(ChangeImpactAnalyzer.extendedLocks(before, locked))
                 .containsExactly(policy.name() + " for P30D");
-        assertThat(ChangeImpactAnalyzer.locked(locked, locked)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.extendedLocks(locked, locked)).isEmpty();
     }
 
     @Test
@@ -100,11 +100,11 @@ class ChangeImpactAnalyzerTest {
                 ResourceView.of(first(Resource.Type.POLICY), -1)
                         .with("lock", "until-expiry")
                         .toResource();
-        StateQueries month = StateQueries.in(after(put(policy, "retention", "P35D")));
-        StateQueries year = StateQueries.in(after(put(policy, "retention", "P35D, monthly 12")));
-        assertThat(ChangeImpactAnalyzer.locked(month, year))
+        StateQueries month = StateQueries.of(after(put(policy, "retention", "P35D")));
+        StateQueries year = StateQueries.of(after(put(policy, "retention", "P35D, monthly 12")));
+        assertThat(ChangeImpactAnalyzer.extendedLocks(month, year))
                 .containsExactly(policy.name() + " until expiry (P35D, monthly 12)");
-        assertThat(ChangeImpactAnalyzer.locked(year, month)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.extendedLocks(year, month)).isEmpty();
         assertThat(ProtectionDowngradeFinder.of(year, month))
                 .singleElement()
                 .asString()
@@ -115,15 +115,15 @@ class ChangeImpactAnalyzerTest {
     void aLockWithoutAQuotaIsToldWhenItComesAbout() {
         Resource policy = first(Resource.Type.POLICY);
         Resource locking = ResourceView.of(policy, -1).with("lock", "P30D").toResource();
-        StateQueries before = StateQueries.in(now);
-        StateQueries open = StateQueries.in(after(put(policy, "lock", "P30D")));
-        StateQueries bounded = StateQueries.in(after(put(locking, "quota", "500000000000")));
+        StateQueries before = StateQueries.of(now);
+        StateQueries open = StateQueries.of(after(put(policy, "lock", "P30D")));
+        StateQueries bounded = StateQueries.of(after(put(locking, "quota", "500000000000")));
         assertThat(refused).isEmpty();
-        assertThat(ChangeImpactAnalyzer.unbounded(before, open).orElseThrow())
+        assertThat(ChangeImpactAnalyzer.missingQuotaWarning(before, open).orElseThrow())
                 .contains(first(Resource.Type.CLIENT).name(), "--quota");
-        assertThat(ChangeImpactAnalyzer.unbounded(bounded, open)).isPresent();
-        assertThat(ChangeImpactAnalyzer.unbounded(before, bounded)).isEmpty();
-        assertThat(ChangeImpactAnalyzer.unbounded(open, open)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.missingQuotaWarning(bounded, open)).isPresent();
+        assertThat(ChangeImpactAnalyzer.missingQuotaWarning(before, bounded)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.missingQuotaWarning(open, open)).isEmpty();
     }
 
     @Test
@@ -138,9 +138,9 @@ class ChangeImpactAnalyzerTest {
                         piece(old, "a", 1, "EXPIRE", "KEEP"),
                         piece(new UUID(0, 2), "a", 2, "KEEP", "EXPIRE"),
                         piece(new UUID(0, 3), "a", 9, "EXPIRE", "EXPIRE"));
-        assertThat(ChangeImpactAnalyzer.ending(before, after))
+        assertThat(ChangeImpactAnalyzer.newlyExpiring(before, after))
                 .containsExactly(new ForecastView.Ending("a", 2, Moment.of(2), Moment.of(9)));
-        assertThat(ChangeImpactAnalyzer.ending(after, after)).isEmpty();
+        assertThat(ChangeImpactAnalyzer.newlyExpiring(after, after)).isEmpty();
     }
 
     private static RetentionView.Piece piece(
@@ -159,7 +159,7 @@ class ChangeImpactAnalyzerTest {
 
     private List<String> weaker(Resource.Type type, String field, String value) {
         return ProtectionDowngradeFinder.of(
-                StateQueries.in(now), StateQueries.in(after(put(first(type), field, value))));
+                StateQueries.of(now), StateQueries.of(after(put(first(type), field, value))));
     }
 
     @Test

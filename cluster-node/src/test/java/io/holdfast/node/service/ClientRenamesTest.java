@@ -23,7 +23,7 @@ class ClientRenamesTest {
     }
 
     private Resource put(UUID id, String name) {
-        Resource written = new ClientRenames(cluster.state()).checked(client(id, name));
+        Resource written = new ClientRenames(cluster.state()).prepareWrite(client(id, name));
         cluster.put(written);
         return written;
     }
@@ -34,22 +34,22 @@ class ClientRenamesTest {
                 cluster.complete(cluster.backup(TestCluster.CRIT, 1)).row().orElseThrow();
         put(TestCluster.CRIT, "orders");
         put(TestCluster.CRIT, "shop");
-        assertThat(ClientNames.former(put(TestCluster.CRIT, "shop")))
+        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "shop")))
                 .containsExactly("crit", "orders");
-        assertThat(ClientNames.of(cluster.reread().state(), backup)).isEqualTo("shop");
+        assertThat(ClientNames.currentName(cluster.reread().state(), backup)).isEqualTo("shop");
         assertThatThrownBy(() -> put(new UUID(7, 7), "crit"))
                 .hasMessageContaining("'crit' is an earlier name of client 'shop'");
         assertThatThrownBy(() -> put(TestCluster.NONCRIT, "orders"))
                 .hasMessageContaining("earlier name of client 'shop'");
-        assertThat(ClientNames.former(put(TestCluster.CRIT, "crit")))
+        assertThat(ClientNames.formerNames(put(TestCluster.CRIT, "crit")))
                 .containsExactly("orders", "shop");
     }
 
     @Test
     void oneRequestCannotHandANameOver() {
         ClientRenames request = new ClientRenames(cluster.state());
-        request.checked(client(TestCluster.CRIT, "orders"));
-        assertThatThrownBy(() -> request.checked(client(TestCluster.NONCRIT, "crit")))
+        request.prepareWrite(client(TestCluster.CRIT, "orders"));
+        assertThatThrownBy(() -> request.prepareWrite(client(TestCluster.NONCRIT, "crit")))
                 .hasMessageContaining("earlier name of client 'orders'");
     }
 
@@ -64,12 +64,12 @@ class ClientRenamesTest {
     void aRenameWaitsForARunningBackupAndForTheLastUpgrade() {
         MixedVersionGuard mixed = new MixedVersionGuard(() -> Map.of("d1", "0.2"));
         JobRecord running = cluster.backup(TestCluster.CRIT, 1);
-        mixed.requireKnown(new StateCommand.PutResource(put(TestCluster.CRIT, "crit"), 1));
+        mixed.requireSupported(new StateCommand.PutResource(put(TestCluster.CRIT, "crit"), 1));
         assertThatThrownBy(() -> put(TestCluster.CRIT, "orders"))
                 .hasMessageContaining("it is being backed up");
         cluster.complete(running);
         StateCommand rename = new StateCommand.PutResource(put(TestCluster.CRIT, "orders"), 1);
-        assertThatThrownBy(() -> mixed.requireKnown(rename))
+        assertThatThrownBy(() -> mixed.requireSupported(rename))
                 .hasMessageContaining("node d1 runs 0.2");
     }
 }

@@ -10,9 +10,9 @@ class DatabaseSourceCheckTest {
     void onlyANewSourceIsRefused() {
         List<String> sources = List.of("/srv", "mariadb://r&d", "mysql://host/shop");
 
-        assertThatThrownBy(() -> DatabaseSourceCheck.require("db1", sources, List.of(), List.of()))
+        assertThatThrownBy(() -> DatabaseSourceCheck.check("db1", sources, List.of(), List.of()))
                 .hasMessageContaining("mysql://host/shop");
-        DatabaseSourceCheck.require("db1", sources, List.of("mysql://host/shop"), List.of());
-        DatabaseSourceCheck.require("db1", List.of("disk://vol1"), List.of(), List.of("disk"));
+        DatabaseSourceCheck.check("db1", sources, List.of("mysql://host/shop"), List.of());
+        DatabaseSourceCheck.check("db1", List.of("disk://vol1"), List.of(), List.of("disk"));
     }
 }

@@ -35,7 +35,8 @@ class DestructiveStatementsTest {
     }
 
     private static List<String> harm(ClusterState state, ResourceView put) {
-        return DestructiveChanges.of(state, new Requests.Changes(List.of(put), List.of())).lines();
+        return DestructiveChanges.of(state, new Requests.Changes(List.of(put), List.of()))
+                .describe();
     }
 
     @Test
@@ -57,7 +58,8 @@ class DestructiveStatementsTest {
 
     @Test
     void whoApprovesIsShownWhatIsSigned() {
-        assertThatThrownBy(() -> ResourceService.checked(signed(trust).with("says", "not trusted")))
+        assertThatThrownBy(
+                        () -> ResourceService.validate(signed(trust).with("says", "not trusted")))
                 .hasMessageContaining("the fields of its statement");
     }
 

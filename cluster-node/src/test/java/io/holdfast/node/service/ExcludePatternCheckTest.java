@@ -27,9 +27,9 @@ class ExcludePatternCheckTest {
                 ".*\\.log$"
             })
     void anotherToolsSyntaxIsRefusedUnlessTheClientHasItAlready(String pattern) {
-        assertThatThrownBy(() -> ExcludePatternCheck.require("db1", List.of(pattern), List.of()))
+        assertThatThrownBy(() -> ExcludePatternCheck.check("db1", List.of(pattern), List.of()))
                 .hasMessageContaining(pattern);
-        ExcludePatternCheck.require("db1", List.of(pattern), List.of(pattern));
+        ExcludePatternCheck.check("db1", List.of(pattern), List.of(pattern));
     }
 
     @ParameterizedTest
@@ -51,6 +51,6 @@ class ExcludePatternCheckTest {
                 "Copy of *.doc"
             })
     void ordinaryAndEscapedPatternsAreTaken(String pattern) {
-        ExcludePatternCheck.require("db1", List.of(pattern), List.of());
+        ExcludePatternCheck.check("db1", List.of(pattern), List.of());
     }
 }

@@ -105,7 +105,7 @@ public final class FileSearchSeeder {
                 UUID job = Uuid7.of(millis, random);
                 CatalogRecord row =
                         new CatalogRecord(
-                                JobPlanner.pieceFor(job),
+                                JobPlanner.pieceIdFor(job),
                                 keys.client(),
                                 args[1],
                                 "/srv",

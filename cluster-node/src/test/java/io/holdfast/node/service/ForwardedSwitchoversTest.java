@@ -25,28 +25,28 @@ class ForwardedSwitchoversTest {
         List<Optional<MoveView>> seen = new ArrayList<>();
         leader.meanwhile =
                 () -> {
-                    seen.add(sent.look(operation));
-                    seen.add(sent.look(new UUID(5, 6)));
+                    seen.add(sent.progress(operation));
+                    seen.add(sent.progress(new UUID(5, 6)));
                 };
         Requests.Switchover move = new Requests.Switchover("dr", "ada", "", operation, null, null);
-        assertThat(sent.sendOn(operation, Apis.of(leader), () -> leader.switchover(move)).to())
+        assertThat(sent.forward(operation, Apis.of(leader), () -> leader.switchover(move)).to())
                 .isEqualTo("dr");
         assertThat(seen.get(0).map(MoveView::steps)).contains(leader.steps.get());
         assertThat(seen.get(1)).isEmpty();
-        assertThat(sent.look(operation)).isEmpty();
+        assertThat(sent.progress(operation)).isEmpty();
     }
 
     @Test
     void aSwitchoverIsForgottenWhenTheLeaderRefuses() {
         assertThatThrownBy(() ->
-                        sent.sendOn(
+                        sent.forward(
                                 operation,
                                 Apis.of(leader),
                                 () -> {
                                     throw new IllegalStateException("refused");
                                 }))
                 .hasMessage("refused");
-        assertThat(sent.look(operation)).isEmpty();
-        assertThat(sent.sendOn(null, Apis.of(leader), () -> "done")).isEqualTo("done");
+        assertThat(sent.progress(operation)).isEmpty();
+        assertThat(sent.forward(null, Apis.of(leader), () -> "done")).isEqualTo("done");
     }
 }

@@ -57,7 +57,7 @@ class JoinAdmissionServiceTest {
                         }
 
                         @Override
-                        public boolean serves() {
+                        public boolean isActiveLeader() {
                             return serves;
                         }
 

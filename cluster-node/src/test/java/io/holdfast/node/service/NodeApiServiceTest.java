@@ -17,7 +17,7 @@ class NodeApiServiceTest {
     }
 
     private static ApiException.Kind kind(ErrorDetail.Code code) {
-        return PieceService.unavailable(
+        return PieceService.toApiException(
                         "Agent x did not list it",
                         new RemoteException.Refused(code, "why", "", null, null))
                 .kind();

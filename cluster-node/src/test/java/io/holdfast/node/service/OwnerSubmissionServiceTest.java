@@ -149,18 +149,20 @@ class OwnerSubmissionServiceTest {
     private OwnerApi.Chosen choose(OwnerApi.Tell tell, String to, int remindDays) {
         return as(
                 "ada",
-                () -> desk.choose(new OwnerApi.Settings(tell, to, remindDays, Dates.GERMAN, 2)));
+                () ->
+                        desk.changeSettings(
+                                new OwnerApi.Settings(tell, to, remindDays, Dates.GERMAN, 2)));
     }
 
     private List<String> sentAfter(Duration time) {
         sent.clear();
         cluster.pass(time);
-        post.round(() -> true);
+        post.sendDue(() -> true);
         return List.copyOf(sent);
     }
 
     private List<String> needs() {
-        return HealthChecks.of(
+        return HealthChecks.evaluate(
                         OwnerHealthCollector.of(cluster.state(), clock.instant()).toList(),
                         cluster.now())
                 .stream()
@@ -169,7 +171,7 @@ class OwnerSubmissionServiceTest {
     }
 
     private Optional<OwnerApi.Handover> handover() {
-        return OwnerPortalData.handover(
+        return OwnerPortalData.pendingHandover(
                 cluster.state(), cluster.state().resource(CRIT).orElseThrow().resource());
     }
 
@@ -219,7 +221,7 @@ class OwnerSubmissionServiceTest {
     }
 
     private void write(String who, String text) {
-        as(who, () -> desk.write(new OwnerApi.Writing("crit", text)));
+        as(who, () -> desk.writeMessage(new OwnerApi.Writing("crit", text)));
     }
 
     @Test
@@ -239,12 +241,12 @@ class OwnerSubmissionServiceTest {
         write("olga", "Because.");
         assertThat(needs()).isEmpty();
         assertThatThrownBy(() -> write("ada", " ")).hasMessageContaining("1 to 1000");
-        IntStream.range(1, OwnerSubmissionService.MESSAGES_A_DAY)
+        IntStream.range(1, OwnerSubmissionService.MAX_MESSAGES_PER_DAY)
                 .forEach(n -> write("ada", "And " + n));
         assertThatThrownBy(() -> write("ada", "More")).hasMessageContaining("within a day");
         IntStream.range(0, 15).forEach(n -> write("olga", "Well " + n));
         assertThat(OwnerPortalData.messages(cluster.state(), CRIT))
-                .hasSize(OwnerPortalData.OF_A_CLIENT)
+                .hasSize(OwnerPortalData.MAX_MESSAGES_PER_CLIENT)
                 .last()
                 .extracting(OwnerApi.Message::text)
                 .isEqualTo("Well 14");
@@ -281,7 +283,7 @@ class OwnerSubmissionServiceTest {
         cluster.set(id("ops"), Map.of("ownersAt", "acme.example"));
         cluster.end(cluster.backup(CRIT, 1), JobState.FAILED, "no");
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
-        assertThat(as("ada", desk::chosen).problem()).contains("no longer");
+        assertThat(as("ada", desk::currentSettings).problem()).contains("no longer");
     }
 
     @Test
@@ -300,10 +302,11 @@ class OwnerSubmissionServiceTest {
         cluster.complete(cluster.backup(CRIT, 4));
         postFails = true;
         assertThat(sentAfter(Duration.ofHours(1))).isEmpty();
-        assertThat(as("ada", desk::chosen).problem()).isEqualTo("the connection was refused");
+        assertThat(as("ada", desk::currentSettings).problem())
+                .isEqualTo("the connection was refused");
         postFails = false;
         assertThat(sentAfter(Duration.ofHours(1))).containsExactly("ada@acme.example [done]");
-        assertThat(as("ada", desk::chosen).problem()).isNull();
+        assertThat(as("ada", desk::currentSettings).problem()).isNull();
 
         choose(OwnerApi.Tell.NEVER, "ada@acme.example", 0);
         cluster.end(cluster.backup(CRIT, 5), JobState.FAILED, "no");

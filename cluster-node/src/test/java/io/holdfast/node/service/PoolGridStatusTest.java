@@ -61,7 +61,7 @@ class PoolGridStatusTest {
                                         0,
                                         0,
                                         0))
-                        .map(status::shown)
+                        .map(status::withGridStatus)
                         .toList();
 
         assertThat(stores)

@@ -87,8 +87,8 @@ class RestoreTestVerdictsTest {
 
     private List<String> needsAfter(int days) {
         Instant now = tested.plus(Duration.ofDays(days));
-        return HealthChecks.of(
-                        RestoreTestVerdicts.facts(cluster.state(), now).toList(),
+        return HealthChecks.evaluate(
+                        RestoreTestVerdicts.healthFacts(cluster.state(), now).toList(),
                         now.toEpochMilli() * 1000)
                 .stream()
                 .map(need -> need.kind() + " " + need.subject())
@@ -114,13 +114,13 @@ class RestoreTestVerdictsTest {
     void aVerdictDoesNotOutliveItsSource() {
         cluster.put(verdict(ADA, TestCluster.CRIT, tested, true));
         assertThat(
-                        RestoreTestVerdicts.isDue(
+                        RestoreTestVerdicts.isTestDue(
                                 cluster.state(), cluster.lookup().client("crit"), tested))
                 .isFalse();
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/data2"));
         assertThat(after(0, "crit").certification()).isEqualTo(Certification.UNKNOWN);
         assertThat(
-                        RestoreTestVerdicts.isDue(
+                        RestoreTestVerdicts.isTestDue(
                                 cluster.state(), cluster.lookup().client("crit"), tested))
                 .isTrue();
     }
@@ -179,13 +179,15 @@ class RestoreTestVerdictsTest {
                 .set(unreadable.id(), Map.of("statement", "{"));
         RestoreTestVerdicts verdicts = new RestoreTestVerdicts(NODE);
 
-        assertThat(verdicts.checkAhead(cluster.state(), 1)).isEqualTo(1);
-        assertThat(verdicts.checkAhead(cluster.state(), 9)).isEqualTo(1);
-        assertThat(verdicts.checkAhead(cluster.state(), 9)).isZero();
+        assertThat(verdicts.preverify(cluster.state(), 1)).isEqualTo(1);
+        assertThat(verdicts.preverify(cluster.state(), 9)).isEqualTo(1);
+        assertThat(verdicts.preverify(cluster.state(), 9)).isZero();
 
         cluster.put(verdict(ADA, TestCluster.CRIT, tested.plusSeconds(60), false));
-        var _ = verdicts.brief(RestoreTestVerdicts.of(cluster.state(), TestCluster.CRIT).getLast());
-        assertThat(verdicts.checkAhead(cluster.state(), 9))
+        var _ =
+                verdicts.summary(
+                        RestoreTestVerdicts.of(cluster.state(), TestCluster.CRIT).getLast());
+        assertThat(verdicts.preverify(cluster.state(), 9))
                 .as("lists share what is checked")
                 .isZero();
     }
@@ -193,7 +195,7 @@ class RestoreTestVerdictsTest {
     @Test
     void theOldestVerdictsOfAClientAreDropped() {
         List<Resource> all =
-                IntStream.range(0, RestoreTestVerdicts.OF_A_CLIENT + 2)
+                IntStream.range(0, RestoreTestVerdicts.MAX_PER_CLIENT + 2)
                         .mapToObj(i -> verdict(ADA, TestCluster.CRIT, tested.plusSeconds(i), true))
                         .toList();
         all.forEach(cluster::put);

@@ -26,7 +26,7 @@ class SearchIndexSchedulerTest {
     }
 
     private void later() {
-        cluster.pass(SearchIndexScheduler.QUIET);
+        cluster.pass(SearchIndexScheduler.QUIET_PERIOD);
         care.run();
     }
 
@@ -48,13 +48,13 @@ class SearchIndexSchedulerTest {
     @Test
     void aNodeThatStartsCallsOnlyThoseWhoseTurnWasToCome() {
         cluster.complete(cluster.backup(TestCluster.CRIT, 1));
-        cluster.pass(SearchIndexScheduler.QUIET.multipliedBy(3));
+        cluster.pass(SearchIndexScheduler.QUIET_PERIOD.multipliedBy(3));
         care = started();
         later();
         assertThat(told).isEmpty();
 
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
-        cluster.pass(SearchIndexScheduler.QUIET);
+        cluster.pass(SearchIndexScheduler.QUIET_PERIOD);
         care = started();
         later();
         assertThat(told).containsExactly(TestCluster.CRIT);

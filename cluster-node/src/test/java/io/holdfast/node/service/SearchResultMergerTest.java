@@ -60,7 +60,7 @@ class SearchResultMergerTest {
     }
 
     private void answer(String client, FindSummary.Builder summary, Stream<FoundPath> paths) {
-        found.answer(
+        found.addResponse(
                 ClusterState.empty(),
                 client,
                 pieces,
@@ -122,7 +122,8 @@ class SearchResultMergerTest {
                 searched(0b1111),
                 Stream.generate(() -> path("/pay" + "x".repeat(16_000), 0, 1)));
 
-        assertThat(found.view().hits()).hasSize(SearchResultMerger.MAX_BYTES / 16_000 + 1);
+        assertThat(found.view().hits())
+                .hasSize(SearchResultMerger.MAX_BYTES_PER_AGENT / 16_000 + 1);
     }
 
     @Test
@@ -144,8 +145,9 @@ class SearchResultMergerTest {
         List<CatalogRow> rows =
                 pieces.stream().map(row -> new CatalogRow(row, TestCluster.chunkId(1))).toList();
 
-        assertThat(FileSearchService.asItWas(ClusterState.empty(), rows))
+        assertThat(FileSearchService.downToCompleteBackup(ClusterState.empty(), rows))
                 .containsExactly(rows.getFirst());
-        assertThat(FileSearchService.asItWas(ClusterState.empty(), rows.subList(2, 4))).hasSize(2);
+        assertThat(FileSearchService.downToCompleteBackup(ClusterState.empty(), rows.subList(2, 4)))
+                .hasSize(2);
     }
 }

@@ -15,12 +15,12 @@ public final class SignedVerdicts {
     /** One that is signed now. */
     public static Resource of(OwnerApi.Judgement judgement, Identity signer) {
         byte[] body = ApiJson.print(judgement).getBytes(StandardCharsets.UTF_8);
-        return RestoreTestVerdicts.resource(
+        return RestoreTestVerdicts.toResource(
                 judgement,
                 SignedRequest.sign(
                         signer,
                         "POST",
-                        RestoreTestVerdicts.PATH,
+                        RestoreTestVerdicts.API_PATH,
                         body,
                         Instant.now(),
                         judgement.test().job()));

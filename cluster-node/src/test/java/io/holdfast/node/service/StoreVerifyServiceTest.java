@@ -32,7 +32,7 @@ class StoreVerifyServiceTest {
                         "interrupted",
                         Optional.empty()));
 
-        assertThat(StoreVerifyService.named(cluster.lookup(), List.of(piece)))
+        assertThat(StoreVerifyService.describeBackups(cluster.lookup(), List.of(piece)))
                 .extracting(VerificationView.Piece::piece)
                 .containsExactly(made.row().orElseThrow().piece());
     }
@@ -42,8 +42,8 @@ class StoreVerifyServiceTest {
         VerificationView.Store read =
                 new VerificationView.Store("dr", "host:1", true, 66, 9, 9, 0, 0, List.of(), null);
 
-        assertThat(StoreVerifyService.lacking(read, 0).whole()).isTrue();
-        VerificationView.Store behind = StoreVerifyService.lacking(read, 2);
+        assertThat(StoreVerifyService.withMissing(read, 0).whole()).isTrue();
+        VerificationView.Store behind = StoreVerifyService.withMissing(read, 2);
         assertThat(behind.whole()).isFalse();
         assertThat(behind.ended()).isFalse();
         assertThat(behind.problem()).contains("lacks 2");

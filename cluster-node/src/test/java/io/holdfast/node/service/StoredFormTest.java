@@ -14,7 +14,7 @@ class StoredFormTest {
         ResourceView sent =
                 new ResourceView(
                         new UUID(1, 1), 0, "", "", "gold", "policy", typed, null, Map.of());
-        assertThat(ResourceService.checked(sent).info())
+        assertThat(ResourceService.validate(sent).info())
                 .isEqualTo(Map.of("retention", "P28D", "rpo", "90m", "greenAt", "local"));
     }
 }

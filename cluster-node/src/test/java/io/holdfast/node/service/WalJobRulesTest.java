@@ -52,7 +52,7 @@ class WalJobRulesTest {
         UUID id = Uuid7.of(cluster.now() / 1000, random);
         var client = cluster.lookup().client(TestCluster.CRIT).orElseThrow();
         return cluster.open(
-                JobPlanner.backup(cluster.lookup(), client, source, id, JobPlanner.pieceFor(id)),
+                JobPlanner.backup(cluster.lookup(), client, source, id, JobPlanner.pieceIdFor(id)),
                 "backup",
                 client.id(),
                 level);
@@ -79,7 +79,7 @@ class WalJobRulesTest {
         cluster.complete(job);
 
         assertThat(isDue()).isTrue();
-        assertThat(rules().cutOff()).isEmpty();
+        assertThat(rules().interruptedJob()).isEmpty();
         assertThat(cluster.state().backedMicros(TestCluster.CRIT)).isEmpty();
     }
 
@@ -140,16 +140,18 @@ class WalJobRulesTest {
     void aStandInsFirstBaseBackupDoesNotStartByItself() {
         ClientResource client = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view();
         cluster.complete(openBase());
-        assertThat(rules().isOfActiveMachine(client, TestCluster.FIRST)).isTrue();
+        assertThat(rules().isActiveMachineBackedUp(client, TestCluster.FIRST)).isTrue();
         Epoch atDr = new Epoch(2, Site.DR);
         cluster = cluster.failover(atDr);
-        assertThat(rules().isOfActiveMachine(client, atDr)).isFalse();
+        assertThat(rules().isActiveMachineBackedUp(client, atDr)).isFalse();
         cluster.complete(openBase(), 1, Map.of("sourceFiles", "-1"));
-        assertThat(rules().isOfActiveMachine(client, atDr)).as("the source has failed").isFalse();
+        assertThat(rules().isActiveMachineBackedUp(client, atDr))
+                .as("the source has failed")
+                .isFalse();
 
         cluster.complete(openBase());
 
-        assertThat(rules().isOfActiveMachine(client, atDr)).isTrue();
+        assertThat(rules().isActiveMachineBackedUp(client, atDr)).isTrue();
     }
 
     @Test
@@ -176,7 +178,7 @@ class WalJobRulesTest {
         }
 
         assertThat(rules().jobs()).hasSizeBetween(31, 40);
-        assertThat(rules().cutOff()).isPresent();
-        assertThat(rules().obstacle()).contains("no server");
+        assertThat(rules().interruptedJob()).isPresent();
+        assertThat(rules().blockingReason()).contains("no server");
     }
 }

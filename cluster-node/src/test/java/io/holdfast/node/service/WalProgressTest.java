@@ -19,11 +19,11 @@ class WalProgressTest {
 
     @Test
     void onlyWhatHasArrivedIsProtected() {
-        progress.reported(FIRST, at(10), at(11));
-        progress.reported(SECOND, at(14), at(15));
+        progress.recordCheckpoint(FIRST, at(10), at(11));
+        progress.recordCheckpoint(SECOND, at(14), at(15));
         assertThat(progress.protectedUntil()).isEmpty();
 
-        progress.arrived(FIRST);
+        progress.markReplicated(FIRST);
 
         assertThat(progress.protectedUntil()).contains(at(10));
         assertThat(progress.storedUntil()).contains(at(14));
@@ -32,18 +32,18 @@ class WalProgressTest {
 
     @Test
     void anIdleDatabaseLosesNothing() {
-        progress.reported(FIRST, at(10), at(11));
-        progress.arrived(FIRST);
+        progress.recordCheckpoint(FIRST, at(10), at(11));
+        progress.markReplicated(FIRST);
 
-        progress.reported(FIRST, at(50), at(51));
+        progress.recordCheckpoint(FIRST, at(50), at(51));
 
         assertThat(progress.protectedUntil()).contains(at(50));
     }
 
     @Test
     void aClockThatRunsAheadHidesNoStop() {
-        progress.reported(FIRST, at(9_000), at(11));
-        progress.reported(FIRST, at(9_000), at(500));
+        progress.recordCheckpoint(FIRST, at(9_000), at(11));
+        progress.recordCheckpoint(FIRST, at(9_000), at(500));
 
         assertThat(progress.storedUntil()).contains(at(11));
     }

@@ -28,7 +28,7 @@ class WriteForwarderTest {
         int looks;
 
         @Override
-        public boolean serves() {
+        public boolean isLeader() {
             looks++;
             return servesFrom > 0 && looks >= servesFrom;
         }
@@ -39,12 +39,12 @@ class WriteForwarderTest {
         }
 
         @Override
-        public boolean mayHaveOneSoon() {
+        public boolean expectsLeaderSoon() {
             return soon;
         }
 
         @Override
-        public ApiException cannotServe() {
+        public ApiException noLeaderError() {
             return new ApiException(ApiException.Kind.UNAVAILABLE, "no leader", "wait");
         }
     }

@@ -67,7 +67,7 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
 
                     @Override
                     public void damaged(byte[] path, String why) throws IOException {
-                        throw damage(PathBytes.join(name, path), why);
+                        throw corruptEntry(PathBytes.join(name, path), why);
                     }
                 });
         archive.finish();
@@ -86,14 +86,14 @@ public abstract class ArchiveWriter<E extends ArchiveEntry> {
             try {
                 new FileContent(piece, entry).copyTo(archive);
             } catch (StoreException e) {
-                throw damage(path, ErrorText.of(e));
+                throw corruptEntry(path, ErrorText.of(e));
             }
         }
         archive.closeArchiveEntry();
         return true;
     }
 
-    private static StoreException damage(byte[] path, String why) {
+    private static StoreException corruptEntry(byte[] path, String why) {
         return new StoreException.Corrupt(PathEscaper.of(path) + " is damaged: " + why);
     }
 

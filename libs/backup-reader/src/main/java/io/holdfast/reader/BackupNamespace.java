@@ -33,10 +33,10 @@ import java.util.stream.Collectors;
  * Backups are opened on first access. Not thread-safe.
  */
 public final class BackupNamespace {
-    private static final String LATEST = "latest";
-    private static final String LAST_CLEAN = "last-clean";
-    private static final int CACHED_PATHS = 100_000;
-    private static final DateTimeFormatter TIME =
+    private static final String LATEST_LINK = "latest";
+    private static final String LAST_CLEAN_LINK = "last-clean";
+    private static final int MAX_CACHED_PATHS = 100_000;
+    private static final DateTimeFormatter TIME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss'Z'", Locale.ROOT)
                     .withZone(ZoneOffset.UTC);
 
@@ -61,29 +61,29 @@ public final class BackupNamespace {
     private record Unopened(PieceView backup) implements Item {}
 
     private final Opener opener;
-    private final Folder top;
-    private final Map<UUID, Stored> opened = new HashMap<>();
+    private final Folder rootFolder;
+    private final Map<UUID, Stored> rootsByBackup = new HashMap<>();
 
     /** Cached because the kernel looks up each name of a folder that it has just listed. */
-    private final Cache<String, Item> recent =
-            CacheBuilder.newBuilder().maximumSize(CACHED_PATHS).build();
+    private final Cache<String, Item> pathCache =
+            CacheBuilder.newBuilder().maximumSize(MAX_CACHED_PATHS).build();
 
     /** @param backups newest first */
     public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
         this.opener = opener;
-        this.top = new Folder(now, new TreeMap<>());
+        this.rootFolder = new Folder(now, new TreeMap<>());
         Map<String, List<PieceView>> byClient =
                 backups.stream()
                         .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
         byClient.forEach((client, own) ->
-                top.items().put(client, clientFolder(own, BackupQuery.at(now).whole())));
+                rootFolder.items().put(client, clientFolder(own, BackupQuery.at(now).whole())));
     }
 
     private static Folder clientFolder(List<PieceView> backups, BackupQuery query) {
         Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
         Map<UUID, Link> links = new HashMap<>();
         for (PieceView backup : backups.reversed()) {
-            String name = TIME.format(time(backup));
+            String name = TIME_FORMAT.format(time(backup));
             name += client.items().containsKey(name) ? "_" + backup.piece() : "";
             Item item = new Unopened(backup);
             for (String above :
@@ -100,12 +100,12 @@ public final class BackupNamespace {
         }
         Optional<PieceView> latest = query.newest(backups.stream());
         latest.map(backup -> links.get(backup.piece()))
-                .ifPresent(link -> client.items().put(LATEST, link));
+                .ifPresent(link -> client.items().put(LATEST_LINK, link));
         if (latest.isPresent() && !latest.get().facts().isClean()) {
             query.clean()
                     .newest(backups.stream())
                     .map(backup -> links.get(backup.piece()))
-                    .ifPresent(link -> client.items().put(LAST_CLEAN, link));
+                    .ifPresent(link -> client.items().put(LAST_CLEAN_LINK, link));
         }
         return client;
     }
@@ -117,20 +117,20 @@ public final class BackupNamespace {
     /** @param path absolute, as the kernel gives it: without links, dots or a slash at its end */
     Item lookup(String path) throws IOException {
         if (path.equals("/") || path.isEmpty()) {
-            return top;
+            return rootFolder;
         }
-        Item item = recent.getIfPresent(path);
+        Item item = pathCache.getIfPresent(path);
         if (item == null) {
             int slash = path.lastIndexOf('/');
             item = child(lookup(path.substring(0, slash)), path.substring(slash + 1));
-            recent.put(path, item);
+            pathCache.put(path, item);
         }
         return item;
     }
 
     private Item child(Item parent, String name) throws IOException {
         if (parent instanceof Folder folder && folder.items().containsKey(name)) {
-            return opened(Objects.requireNonNull(folder.items().get(name)));
+            return openIfNeeded(Objects.requireNonNull(folder.items().get(name)));
         }
         if (parent instanceof Stored(PieceReader piece, ManifestEntry folder)) {
             for (byte[] reading : TextNames.readings(name)) {
@@ -143,15 +143,15 @@ public final class BackupNamespace {
         throw new NoSuchFileException(name);
     }
 
-    private Item opened(Item item) throws IOException {
+    private Item openIfNeeded(Item item) throws IOException {
         if (!(item instanceof Unopened(PieceView backup))) {
             return item;
         }
-        Stored root = opened.get(backup.piece());
+        Stored root = rootsByBackup.get(backup.piece());
         if (root == null) {
             PieceReader piece = opener.open(backup);
             root = new Stored(piece, piece.root());
-            opened.put(backup.piece(), root);
+            rootsByBackup.put(backup.piece(), root);
         }
         return root;
     }
@@ -167,7 +167,7 @@ public final class BackupNamespace {
                     piece.iterator(folder),
                     entry -> {
                         String name = TextNames.of(entry.name());
-                        recent.put(path + "/" + name, new Stored(piece, entry));
+                        pathCache.put(path + "/" + name, new Stored(piece, entry));
                         return name;
                     });
         }

@@ -18,31 +18,31 @@ final class FolderCursor {
         boolean add(String name, long next);
     }
 
-    private final Iterator<String> rest;
-    private final List<String> kept = new ArrayList<>();
-    private long firstKept;
+    private final Iterator<String> remaining;
+    private final List<String> buffered = new ArrayList<>();
+    private long bufferOffset;
 
     FolderCursor(Iterator<String> names) {
-        this.rest = names;
+        this.remaining = names;
     }
 
     /** Returns false if the cursor has already discarded the name at this offset. */
-    boolean reaches(long offset) {
-        return offset >= firstKept;
+    boolean canSeekTo(long offset) {
+        return offset >= bufferOffset;
     }
 
     /** Adds names from an offset until the page is full or the folder ends. Requires {@link #canSeekTo}. */
     void fill(long offset, Page page) {
-        int passed = (int) Math.min(kept.size(), offset - firstKept);
-        kept.subList(0, passed).clear();
-        for (firstKept += passed; firstKept < offset && rest.hasNext(); firstKept++) {
-            rest.next();
+        int passed = (int) Math.min(buffered.size(), offset - bufferOffset);
+        buffered.subList(0, passed).clear();
+        for (bufferOffset += passed; bufferOffset < offset && remaining.hasNext(); bufferOffset++) {
+            remaining.next();
         }
-        for (int i = 0; i < kept.size() || rest.hasNext(); i++) {
-            if (i == kept.size()) {
-                kept.add(rest.next());
+        for (int i = 0; i < buffered.size() || remaining.hasNext(); i++) {
+            if (i == buffered.size()) {
+                buffered.add(remaining.next());
             }
-            if (!page.add(kept.get(i), offset + i + 1)) {
+            if (!page.add(buffered.get(i), offset + i + 1)) {
                 return;
             }
         }

@@ -56,36 +56,36 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                     "/lib64");
 
     /** Each cached file holds its chunk offsets and last chunks, up to 40 MB. */
-    private static final int CACHED_FILES = 8;
+    private static final int MAX_CACHED_FILES = 8;
 
     /** Each cached cursor holds a few manifest nodes. An evicted folder is read again from its start. */
-    private static final int CACHED_FOLDERS = 16;
+    private static final int MAX_CACHED_FOLDERS = 16;
 
     /** libfuse's placeholder inode for directory entries. The C library hides entries with inode 0. */
     private static final long UNKNOWN_INODE = 0xffffffffL;
 
-    private static final Duration UNMOUNT_POLL = Duration.ofMillis(500);
+    private static final Duration UNMOUNT_POLL_INTERVAL = Duration.ofMillis(500);
 
     private final FuseBuilder builder = Fuse.builder();
     private final FuseStructs structs = new FuseStructs(builder.getClass().getPackageName());
-    private final BackupNamespace names;
+    private final BackupNamespace namespace;
     private final Consumer<String> errors;
-    private final Cache<String, FileContent> files =
-            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FILES).build();
-    private final Cache<Long, FolderCursor> folders =
-            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(CACHED_FOLDERS).build();
+    private final Cache<String, FileContent> contentByPath =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_CACHED_FILES).build();
+    private final Cache<Long, FolderCursor> cursorsByHandle =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_CACHED_FOLDERS).build();
     private volatile boolean allowOther;
     private boolean enforcesAcls;
-    private long openedFolders;
+    private long lastFolderHandle;
     private @Nullable Fuse fuse;
 
     /** @param errors receives the cause of each failed request, since the caller sees only EIO */
-    public FuseFileSystem(BackupNamespace names, Consumer<String> errors) {
-        this.names = names;
+    public FuseFileSystem(BackupNamespace namespace, Consumer<String> errors) {
+        this.namespace = namespace;
         this.errors = errors;
     }
 
-    public static Optional<Path> library() {
+    public static Optional<Path> findLibrary() {
         return LIBRARY_FOLDERS.stream()
                 .flatMap(folder ->
                         Stream.of("3", "4").map(abi -> Path.of(folder, "libfuse3.so." + abi)))
@@ -123,7 +123,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                 .equals(
                         Files.getAttribute(
                                 Objects.requireNonNull(folder.getParent()), "unix:dev"))) {
-            Thread.sleep(UNMOUNT_POLL);
+            Thread.sleep(UNMOUNT_POLL_INTERVAL);
         }
     }
 
@@ -174,7 +174,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     }
 
     /** Maps exceptions to errno values, since one that escapes a callback would kill the JVM. */
-    private int answer(String path, Handler handler) {
+    private int handle(String path, Handler handler) {
         try {
             return handler.run();
         } catch (NoSuchFileException e) {
@@ -187,10 +187,10 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int getattr(String path, Stat stat, @Nullable FileInfo info) {
-        return answer(
+        return handle(
                 path,
                 () -> {
-                    fill(stat, path, names.lookup(path));
+                    fillStat(stat, path, namespace.lookup(path));
                     return 0;
                 });
     }
@@ -204,7 +204,7 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         return ArchiveWriter.mode(entry) & ~(hides ? 077 : 0);
     }
 
-    private void fill(Stat stat, String path, Item item) {
+    private void fillStat(Stat stat, String path, Item item) {
         String identity = path;
         // For a folder, 1 tells find(1) that the number of subfolders is unknown.
         stat.setNLink((short) 1);
@@ -245,27 +245,28 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int opendir(String path, FileInfo info) {
-        info.setFh(++openedFolders);
+        info.setFh(++lastFolderHandle);
         return 0;
     }
 
     @Override
     public int releasedir(@Nullable String path, FileInfo info) {
-        folders.invalidate(info.getFh());
+        cursorsByHandle.invalidate(info.getFh());
         return 0;
     }
 
     @Override
     public int readdir(String path, DirFiller filler, long offset, FileInfo info, int flags) {
-        return answer(
+        return handle(
                 path,
                 () -> {
-                    FolderCursor cursor = folders.asMap().remove(info.getFh());
-                    if (cursor == null || !cursor.reaches(offset)) {
+                    FolderCursor cursor = cursorsByHandle.asMap().remove(info.getFh());
+                    if (cursor == null || !cursor.canSeekTo(offset)) {
                         cursor =
                                 new FolderCursor(
                                         Iterators.concat(
-                                                Iterators.forArray(".", ".."), names.list(path)));
+                                                Iterators.forArray(".", ".."),
+                                                namespace.list(path)));
                     }
                     cursor.fill(
                             offset,
@@ -276,20 +277,20 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
                                                     next,
                                                     0)
                                             == 0);
-                    folders.put(info.getFh(), cursor);
+                    cursorsByHandle.put(info.getFh(), cursor);
                     return 0;
                 });
     }
 
     @Override
     public int readlink(String path, ByteBuffer into, long capacity) {
-        return answer(
+        return handle(
                 path,
                 () -> {
                     byte[] target =
-                            names.lookup(path) instanceof Link link
+                            namespace.lookup(path) instanceof Link link
                                     ? link.target().getBytes(UTF_8)
-                                    : stored(path).entry().linkTarget();
+                                    : requireStored(path).entry().linkTarget();
                     into.put(target, 0, Math.min(target.length, into.remaining() - 1))
                             .put((byte) 0);
                     return 0;
@@ -298,15 +299,15 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int read(String path, ByteBuffer into, long count, long offset, FileInfo info) {
-        return answer(
+        return handle(
                 path,
                 () -> {
-                    FileContent content = files.getIfPresent(path);
+                    FileContent content = contentByPath.getIfPresent(path);
                     if (content == null) {
-                        Stored file = stored(path);
+                        Stored file = requireStored(path);
                         content = new FileContent(file.piece(), file.entry());
                         if (file.entry().content().size() > 1 || file.entry().size() > count) {
-                            files.put(path, content);
+                            contentByPath.put(path, content);
                         }
                     }
                     content.read(offset, into);
@@ -316,20 +317,20 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
 
     @Override
     public int getxattr(String path, String name, ByteBuffer into) {
-        return answer(
+        return handle(
                 path,
                 () -> {
                     byte[] value = xattrs(path).get(new String(name.getBytes(UTF_8), ISO_8859_1));
-                    return value == null ? -errno().enodata() : sized(value, into);
+                    return value == null ? -errno().enodata() : copyValue(value, into);
                 });
     }
 
     @Override
     public int listxattr(String path, ByteBuffer into) {
-        return answer(
+        return handle(
                 path,
                 () ->
-                        sized(
+                        copyValue(
                                 xattrs(path).keySet().stream()
                                         .map(name -> name + '\0')
                                         .collect(Collectors.joining())
@@ -338,13 +339,13 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
     }
 
     private Map<String, byte[]> xattrs(String path) throws IOException {
-        return names.lookup(path) instanceof Stored stored
+        return namespace.lookup(path) instanceof Stored stored
                 ? stored.entry().attributes().xattrs()
                 : Map.of();
     }
 
     /** Copies a value and returns its size. An empty buffer requests only the size. */
-    private int sized(byte[] value, ByteBuffer into) {
+    private int copyValue(byte[] value, ByteBuffer into) {
         if (into.capacity() > 0) {
             if (into.remaining() < value.length) {
                 return -errno().erange();
@@ -354,8 +355,8 @@ public final class FuseFileSystem implements FuseOperations, AutoCloseable {
         return value.length;
     }
 
-    private Stored stored(String path) throws IOException {
-        if (names.lookup(path) instanceof Stored stored) {
+    private Stored requireStored(String path) throws IOException {
+        if (namespace.lookup(path) instanceof Stored stored) {
             return stored;
         }
         throw new NoSuchFileException(path);

@@ -34,13 +34,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManifestSearch {
     /** Keeps the matches within the small heap of a command. */
-    private static final int MOST_PATHS = 10_000;
+    private static final int MAX_PATHS = 10_000;
 
     private final FileNameSearchPattern pattern;
     private final List<Match> matches = new ArrayList<>();
     private final Set<FoundView.Gap> gaps = new LinkedHashSet<>();
-    private int clients;
-    private int backups;
+    private int clientsSearched;
+    private int backupsSearched;
 
     /** Opens backups. The search does not close them. */
     public interface Opener {
@@ -71,7 +71,7 @@ public final class ManifestSearch {
         final SequencedMap<VersionKey, Occurrence> versions = new LinkedHashMap<>();
 
         /** The version in the most recently read backup; null if it has none. */
-        @Nullable VersionKey present;
+        @Nullable VersionKey currentVersion;
 
         @Nullable Moment goneSince;
 
@@ -81,9 +81,9 @@ public final class ManifestSearch {
             this.fit = fit;
         }
 
-        void count(PieceView backup) {
+        void recordBackup(PieceView backup) {
             Moment time = backup.backupTime();
-            VersionKey key = present;
+            VersionKey key = currentVersion;
             if (key != null) {
                 Occurrence was = versions.getOrDefault(key, new Occurrence(time, backup, 0));
                 versions.putFirst(key, new Occurrence(was.first(), backup, was.backups() + 1));
@@ -105,7 +105,7 @@ public final class ManifestSearch {
                     in.newest().facts().labelOf(path).word());
         }
 
-        FoundView.Hit hit() {
+        FoundView.Hit toHit() {
             return new FoundView.Hit(
                     client,
                     path,
@@ -123,33 +123,33 @@ public final class ManifestSearch {
     }
 
     /** Searches one client's backups, which come newest first. */
-    public void searchClient(List<PieceView> own, Opener opener) throws IOException {
+    public void searchClient(List<PieceView> clientBackups, Opener opener) throws IOException {
         Map<String, Match> byPath = new HashMap<>();
         PieceReader before = null;
-        for (PieceView backup : own.reversed()) {
+        for (PieceView backup : clientBackups.reversed()) {
             Changes changes = new Changes(backup, byPath);
             try {
                 PieceReader piece = opener.open(backup);
                 if (before != null && before.header().record().root().equals(backup.root())) {
                     TreeDiff.compare(before, before.root(), piece, piece.root(), changes);
                 } else {
-                    byPath.values().forEach(match -> match.present = null);
+                    byPath.values().forEach(match -> match.currentVersion = null);
                     TreeDiff.walk(piece, piece.root(), changes);
                 }
                 before = changes.isDamaged ? null : piece;
 
-                byPath.values().forEach(match -> match.count(backup));
-                backups++;
+                byPath.values().forEach(match -> match.recordBackup(backup));
+                backupsSearched++;
             } catch (StoreException e) {
                 changes.damaged(new byte[0], ErrorText.of(e));
                 before = null;
             }
         }
-        clients += own.isEmpty() ? 0 : 1;
+        clientsSearched += clientBackups.isEmpty() ? 0 : 1;
     }
 
     /** Returns the results: exact matches first, then the most recently modified. */
-    public FoundView view(int limit) {
+    public FoundView results(int limit) {
         return new FoundView(
                 matches.stream()
                         .filter(match -> !match.versions.isEmpty())
@@ -160,11 +160,11 @@ public final class ManifestSearch {
                                                 -match.versions.firstEntry().getKey().mtimeMicros())
                                         .thenComparing(match -> match.client + match.path))
                         .limit(limit)
-                        .map(Match::hit)
+                        .map(Match::toHit)
                         .toList(),
                 matches.size(),
-                clients,
-                backups,
+                clientsSearched,
+                backupsSearched,
                 List.copyOf(gaps));
     }
 
@@ -192,24 +192,24 @@ public final class ManifestSearch {
             }
             Match match = byPath.get(PathEscaper.of(path));
             if (match == null) {
-                if (matches.size() == MOST_PATHS) {
-                    gap("More than " + MOST_PATHS + " paths match; give a longer pattern");
+                if (matches.size() == MAX_PATHS) {
+                    addGap("More than " + MAX_PATHS + " paths match; give a longer pattern");
                     return;
                 }
                 match = new Match(backup.clientName(), PathEscaper.of(path), fit);
                 byPath.put(match.path, match);
                 matches.add(match);
             }
-            match.present = change.after() == null ? null : VersionKey.of(change.entry());
+            match.currentVersion = change.after() == null ? null : VersionKey.of(change.entry());
         }
 
         @Override
         public void damaged(byte[] path, String why) {
             isDamaged = true;
-            gap("Backup " + backup.piece() + " is damaged; see: holdfast verify");
+            addGap("Backup " + backup.piece() + " is damaged; see: holdfast verify");
         }
 
-        private void gap(String message) {
+        private void addGap(String message) {
             gaps.add(new FoundView.Gap(backup.clientName(), FoundView.Cause.LEFT_OUT, message));
         }
     }

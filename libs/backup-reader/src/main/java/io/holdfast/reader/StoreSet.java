@@ -33,7 +33,7 @@ import java.util.function.Consumer;
  */
 public final class StoreSet implements FrameSource, Closeable {
     private final List<StoreReader> readers = new ArrayList<>();
-    private final Set<StoreReader> withBucket = new HashSet<>();
+    private final Set<StoreReader> bucketReaders = new HashSet<>();
 
     /**
      * Reads the stores' indexes.
@@ -46,7 +46,7 @@ public final class StoreSet implements FrameSource, Closeable {
                 LegacyStoreDetector.refuse(folder);
                 readers.add(new StoreReader(folder));
                 if (BucketSettingsFile.settings(folder).isPresent()) {
-                    withBucket.add(readers.getLast());
+                    bucketReaders.add(readers.getLast());
                 }
             }
         } catch (IOException | RuntimeException e) {
@@ -105,7 +105,7 @@ public final class StoreSet implements FrameSource, Closeable {
                 worst = new StoreException.Corrupt(ErrorText.of(e));
             } catch (IOException e) {
                 worst =
-                        withBucket.contains(reader)
+                        bucketReaders.contains(reader)
                                 ? e
                                 : new StoreException.Corrupt(ErrorText.of(e));
             }

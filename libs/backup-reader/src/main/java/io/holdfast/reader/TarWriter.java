@@ -18,7 +18,7 @@ import org.apache.commons.compress.archivers.tar.TarConstants;
 /** Writes GNU tar, whose names are bytes: with owners, modes, times to the second, links, pipes and devices. */
 public final class TarWriter extends ArchiveWriter<TarArchiveEntry> {
     /** The first path written for each hard-linked file, by link id. */
-    private final Map<Integer, String> firstNames = new HashMap<>();
+    private final Map<Integer, String> hardLinkTargets = new HashMap<>();
 
     /** Writes to {@code out}, and does not close it. */
     public TarWriter(OutputStream out) {
@@ -47,10 +47,10 @@ public final class TarWriter extends ArchiveWriter<TarArchiveEntry> {
         String first =
                 entry.hardlink() == 0 || folder
                         ? null
-                        : firstNames.putIfAbsent(entry.hardlink(), name);
+                        : hardLinkTargets.putIfAbsent(entry.hardlink(), name);
         TarArchiveEntry header =
                 new TarArchiveEntry(
-                        name, first == null ? flag(entry.type()) : TarConstants.LF_LINK);
+                        name, first == null ? typeFlag(entry.type()) : TarConstants.LF_LINK);
         FileAttributes attributes = entry.attributes();
         header.setLinkName(first == null ? new String(entry.linkTarget(), ISO_8859_1) : first);
         header.setSize(first == null ? entry.size() : 0);
@@ -70,7 +70,7 @@ public final class TarWriter extends ArchiveWriter<TarArchiveEntry> {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    private static byte flag(ManifestEntry.Type type) {
+    private static byte typeFlag(ManifestEntry.Type type) {
         return switch (type) {
             case DIRECTORY -> TarConstants.LF_DIR;
             case SYMLINK -> TarConstants.LF_SYMLINK;

@@ -32,7 +32,7 @@ class FolderCursorTest {
         for (List<String> page = page(0, 20); !page.isEmpty(); page = page(taken.size(), 20)) {
             assertThat(read).isLessThanOrEqualTo(taken.size() + 21);
             taken.addAll(page.subList(0, 1 + random.nextInt(page.size())));
-            assertThat(cursor.reaches(taken.size())).isTrue();
+            assertThat(cursor.canSeekTo(taken.size())).isTrue();
         }
         assertThat(taken).isEqualTo(names);
     }
@@ -40,7 +40,7 @@ class FolderCursorTest {
     @Test
     void itSeeksForwardOnly() {
         assertThat(page(500, 2)).containsExactly("n500", "n501");
-        assertThat(cursor.reaches(499)).isFalse();
+        assertThat(cursor.canSeekTo(499)).isFalse();
         assertThat(page(5_000, 2)).isEmpty();
     }
 }

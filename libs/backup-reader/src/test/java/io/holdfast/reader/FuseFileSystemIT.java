@@ -84,7 +84,7 @@ class FuseFileSystemIT {
                                 _ -> PIECE.open(entries)),
                         System.err::println);
         sh("chmod 755 .; mkdir mnt; ln -s mnt/db1/latest/srv srv");
-        mount.mount(folder.resolve("mnt"), FuseFileSystem.library().orElseThrow(), true);
+        mount.mount(folder.resolve("mnt"), FuseFileSystem.findLibrary().orElseThrow(), true);
     }
 
     @AfterAll

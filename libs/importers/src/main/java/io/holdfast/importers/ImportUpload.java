@@ -28,13 +28,13 @@ import java.util.UUID;
 /** Encrypts one foreign backup and sends it to the storage, as the agent of its client would. */
 public final class ImportUpload implements PieceWriter.Source {
     private final ForeignBackup backup;
-    private final CatalogRecord record;
+    private final CatalogRecord catalogRecord;
     private List<String> sources = List.of();
     private long series;
 
-    private ImportUpload(ForeignBackup backup, CatalogRecord record) {
+    private ImportUpload(ForeignBackup backup, CatalogRecord catalogRecord) {
         this.backup = backup;
-        this.record = record;
+        this.catalogRecord = catalogRecord;
     }
 
     /**
@@ -116,9 +116,9 @@ public final class ImportUpload implements PieceWriter.Source {
         ImportedTree tree = new ImportedTree(writer, backup.time());
         backup.entries().readInto(tree);
         List<String> topPaths = tree.topPaths();
-        series = ImportedSources.series(backup, topPaths, tree.listsRoot());
+        series = ImportedSources.seriesId(backup, topPaths, tree.listsRoot());
         // Otherwise an archive of one folder would be selected for every path of its client.
         sources = backup.sources().equals(List.of("/")) ? ImportedSources.of(topPaths) : List.of();
-        return tree.write(record.dataPiece());
+        return tree.write(catalogRecord.dataPiece());
     }
 }

@@ -15,13 +15,13 @@ public final class ImportedSources {
     private ImportedSources() {}
 
     /** Whether these absolute paths can be the sources of one backup. */
-    public static boolean fit(List<String> paths) {
+    public static boolean areValidSources(List<String> paths) {
         return paths.size() <= ClientResource.MOST_SOURCES
                 && paths.stream().mapToLong(String::length).sum() <= MAX_CHARS
-                && paths.stream().allMatch(ImportedSources::isText);
+                && paths.stream().allMatch(ImportedSources::isPrintable);
     }
 
-    private static boolean isText(String path) {
+    private static boolean isPrintable(String path) {
         return path.chars().noneMatch(c -> c == 0xFFFD || Character.isISOControl(c));
     }
 
@@ -33,10 +33,10 @@ public final class ImportedSources {
         List<String> sources =
                 topPaths.stream()
                         .map(path -> new String(path.getBytes(ISO_8859_1), UTF_8))
-                        .map(ImportedSources::textAbove)
+                        .map(ImportedSources::printableAncestor)
                         .distinct()
                         .toList();
-        while (!fit(sources)) {
+        while (!areValidSources(sources)) {
             long deepest = sources.stream().mapToLong(ImportedSources::depth).max().orElseThrow();
             sources =
                     sources.stream()
@@ -52,8 +52,8 @@ public final class ImportedSources {
                 .toList();
     }
 
-    private static String textAbove(String path) {
-        return isText(path) ? path : textAbove(parent(path));
+    private static String printableAncestor(String path) {
+        return isPrintable(path) ? path : printableAncestor(parent(path));
     }
 
     private static String parent(String path) {
@@ -69,10 +69,10 @@ public final class ImportedSources {
      *
      * @param isCurrentDirArchive whether the archive is of {@code .}; then only its name, without dates, identifies the folder
      */
-    static long series(ForeignBackup backup, List<String> topPaths, boolean ofWorkingFolder) {
+    static long seriesId(ForeignBackup backup, List<String> topPaths, boolean isCurrentDirArchive) {
         List<String> parts = new ArrayList<>(List.of(backup.host()));
         if (backup.recordedPaths().isEmpty()) {
-            parts.add(ofWorkingFolder ? backup.name().replaceAll("\\d{4}[-\\d_.:T]*", "") : "");
+            parts.add(isCurrentDirArchive ? backup.name().replaceAll("\\d{4}[-\\d_.:T]*", "") : "");
             parts.addAll(topPaths);
         } else {
             parts.addAll(backup.recordedPaths().stream().sorted().toList());

@@ -30,30 +30,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class ImportedTree implements EntrySink {
     private static final byte[] NO_NAME = {};
-    private static final int MOST_DEPTH = 1_000;
+    private static final int MAX_DEPTH = 1_000;
 
     private final PieceWriter.Lane lane;
     private final JobMonitor monitor;
-    private final FileAttributes ofUnlistedFolder;
-    private final Inode top = new Inode();
-    private int hardLinks;
-    private long files;
-    private long bytes;
+    private final FileAttributes defaultFolderAttributes;
+    private final Inode rootInode = new Inode();
+    private int lastHardLinkId;
+    private long fileCount;
+    private long totalBytes;
 
     /** A tree node, which is a folder if {@code entry} is null. Hard links share a node. */
     private static final class Inode {
         /** Keyed by name with one char per byte, so that the order matches a manifest's. */
         final SortedMap<String, Inode> children = new TreeMap<>();
 
-        @Nullable FileAttributes ofFolder;
+        @Nullable FileAttributes folderAttributes;
         @Nullable ManifestEntry entry;
-        int hardLink;
+        int hardLinkId;
     }
 
     ImportedTree(PieceWriter writer, Instant time) {
         this.lane = writer.newLane();
         this.monitor = writer.monitor();
-        this.ofUnlistedFolder =
+        this.defaultFolderAttributes =
                 new FileAttributes(
                         0755,
                         0,
@@ -67,7 +67,7 @@ final class ImportedTree implements EntrySink {
 
     @Override
     public void folder(byte[] path, FileAttributes attributes) {
-        names(path).ifPresent(names -> makeFolders(names).ofFolder = attributes);
+        safeComponents(path).ifPresent(names -> makeFolders(names).folderAttributes = attributes);
     }
 
     @Override
@@ -96,7 +96,7 @@ final class ImportedTree implements EntrySink {
             skipped(path, "it is a hard link to a file that the backup lacks");
             return;
         }
-        inode.hardLink = inode.hardLink == 0 ? ++hardLinks : inode.hardLink;
+        inode.hardLinkId = inode.hardLinkId == 0 ? ++lastHardLinkId : inode.hardLinkId;
         link(path, inode);
     }
 
@@ -114,7 +114,7 @@ final class ImportedTree implements EntrySink {
 
     private void link(byte[] path, Inode inode) {
         monitor.checkCancelled();
-        names(path)
+        safeComponents(path)
                 .ifPresent(names -> {
                     if (names.isEmpty()) {
                         skipped(path, "it has no name");
@@ -139,13 +139,13 @@ final class ImportedTree implements EntrySink {
                 .toList();
     }
 
-    private Optional<List<String>> names(byte[] path) {
+    private Optional<List<String>> safeComponents(byte[] path) {
         List<String> names = split(path);
-        if (names.size() > MOST_DEPTH
+        if (names.size() > MAX_DEPTH
                 || !names.stream().map(ImportedTree::bytes).allMatch(PathBytes::isSafeName)) {
             skipped(
                     path,
-                    "its path has '..', an invalid name, or more than " + MOST_DEPTH + " levels");
+                    "its path has '..', an invalid name, or more than " + MAX_DEPTH + " levels");
             return Optional.empty();
         }
         return Optional.of(names);
@@ -156,7 +156,7 @@ final class ImportedTree implements EntrySink {
     }
 
     private Inode makeFolders(List<String> names) {
-        Inode at = top;
+        Inode at = rootInode;
         for (int i = 0; i < names.size(); i++) {
             Inode next = at.children.get(names.get(i));
             if (next != null && next.entry != null) {
@@ -174,7 +174,7 @@ final class ImportedTree implements EntrySink {
     }
 
     private @Nullable Inode find(List<String> names) {
-        Inode at = top;
+        Inode at = rootInode;
         for (int i = 0; i < names.size() && at != null; i++) {
             at = at.children.get(names.get(i));
         }
@@ -184,18 +184,18 @@ final class ImportedTree implements EntrySink {
     /** The topmost paths that were listed, one char for each byte. */
     List<String> topPaths() {
         List<String> found = new ArrayList<>();
-        collectSources(top, "", found);
+        collectSources(rootInode, "", found);
         return found;
     }
 
     /** Whether the root itself was listed, as in an archive of {@code .}. */
     boolean listsRoot() {
-        return top.ofFolder != null;
+        return rootInode.folderAttributes != null;
     }
 
     private static void collectSources(Inode folder, String path, List<String> found) {
         folder.children.forEach((name, child) -> {
-            if (child.entry == null && child.ofFolder == null) {
+            if (child.entry == null && child.folderAttributes == null) {
                 collectSources(child, path + "/" + name, found);
             } else {
                 found.add(path + "/" + name);
@@ -205,7 +205,7 @@ final class ImportedTree implements EntrySink {
 
     /** Writes the manifest of the tree at an absolute path. Fails if any entry is outside it. */
     PieceWriter.Contents write(String root) throws IOException {
-        Inode at = top;
+        Inode at = rootInode;
         for (String name : split(root.getBytes(StandardCharsets.UTF_8))) {
             Inode next = at.children.get(name);
             if (next == null || at.children.size() > 1) {
@@ -214,21 +214,21 @@ final class ImportedTree implements EntrySink {
             at = next;
         }
         ManifestEntry entry = write(NO_NAME, at);
-        return new PieceWriter.Contents(entry, bytes, files);
+        return new PieceWriter.Contents(entry, totalBytes, fileCount);
     }
 
     private ManifestEntry write(byte[] name, Inode inode) throws IOException {
         ManifestEntry entry = inode.entry;
         if (entry != null) {
-            files++;
-            bytes += entry.size();
+            fileCount++;
+            totalBytes += entry.size();
             return new ManifestEntry(
                     name,
                     entry.type(),
                     entry.attributes(),
                     entry.size(),
                     entry.linkTarget(),
-                    inode.hardLink,
+                    inode.hardLinkId,
                     entry.device(),
                     List.of(),
                     entry.content(),
@@ -241,7 +241,7 @@ final class ImportedTree implements EntrySink {
         }
         return ManifestEntry.directory(
                 name,
-                Objects.requireNonNullElse(inode.ofFolder, ofUnlistedFolder),
+                Objects.requireNonNullElse(inode.folderAttributes, defaultFolderAttributes),
                 lane.folder(entries));
     }
 }

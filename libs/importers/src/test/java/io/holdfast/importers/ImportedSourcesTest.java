@@ -13,7 +13,7 @@ class ImportedSourcesTest {
     }
 
     private static long seriesOfWorkingFolder(String name, String host, String... recorded) {
-        return ImportedSources.series(
+        return ImportedSources.seriesId(
                 new ForeignBackup(
                         "x/1", name, host, Instant.EPOCH, List.of("/"), List.of(recorded), _ -> {}),
                 List.of("/index.html"),

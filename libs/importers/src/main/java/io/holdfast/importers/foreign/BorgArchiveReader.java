@@ -55,7 +55,7 @@ final class BorgArchiveReader {
                                 .mapToLong(chunk -> chunk.path(1).asLong())
                                 .sum();
                 InputStream content = new EntryContent(contents, size);
-                give(item, content, sink);
+                emitEntry(item, content, sink);
                 ByteStreams.exhaust(content);
             }
             if (contents.read() >= 0) {
@@ -93,7 +93,7 @@ final class BorgArchiveReader {
         return "::" + name.replace("{", "{{").replace("}", "}}");
     }
 
-    private static void give(JsonNode item, InputStream content, EntrySink sink)
+    private static void emitEntry(JsonNode item, InputStream content, EntrySink sink)
             throws IOException {
         byte[] path = bytes(item.path("path"));
         byte[] source = bytes(item.path("source"));
@@ -134,7 +134,7 @@ final class BorgArchiveReader {
             sink.skipped(path, "some of its BSD file flags do not exist in Linux");
         }
         return new FileAttributes(
-                xattrs.narrowed(item.path("mode").asInt() & 07777),
+                xattrs.restrictMode(item.path("mode").asInt() & 07777),
                 (int) item.path("uid").asLong(),
                 (int) item.path("gid").asLong(),
                 text(item.path("user")),

@@ -50,7 +50,7 @@ public final class BorgRepository {
                         "Check its location and passphrase with 'borg list', and answer any question that asks; if they are right, run 'borg check'.");
         List<ForeignBackup> backups = new ArrayList<>();
         for (JsonNode archive :
-                borg.json("list", "--json", "--sort-by=timestamp", "--format={hostname}")
+                borg.runJson("list", "--json", "--sort-by=timestamp", "--format={hostname}")
                         .path("archives")) {
             String name = archive.path("name").asText();
             backups.add(

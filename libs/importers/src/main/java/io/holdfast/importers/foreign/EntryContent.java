@@ -11,7 +11,7 @@ final class EntryContent extends BulkInputStream {
     private final InputStream in;
     private final long size;
     private final List<Long> extents;
-    private int next;
+    private int extentIndex;
     private long position;
 
     EntryContent(InputStream in, long size) {
@@ -30,10 +30,10 @@ final class EntryContent extends BulkInputStream {
         if (position == size) {
             return -1;
         }
-        while (next < extents.size() && position >= extentEnd()) {
-            next += 2;
+        while (extentIndex < extents.size() && position >= extentEnd()) {
+            extentIndex += 2;
         }
-        long hole = (next < extents.size() ? extents.get(next) : size) - position;
+        long hole = (extentIndex < extents.size() ? extents.get(extentIndex) : size) - position;
         int count;
         if (hole > 0) {
             count = (int) Math.min(length, hole);
@@ -49,6 +49,6 @@ final class EntryContent extends BulkInputStream {
     }
 
     private long extentEnd() {
-        return extents.get(next) + extents.get(next + 1);
+        return extents.get(extentIndex) + extents.get(extentIndex + 1);
     }
 }

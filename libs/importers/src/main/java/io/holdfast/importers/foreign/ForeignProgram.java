@@ -36,7 +36,7 @@ record ForeignProgram(
     private static final int MAX_ERROR_LINES = 8;
 
     /** Runs the program to completion, and parses its output. */
-    JsonNode json(String... arguments) throws IOException {
+    JsonNode runJson(String... arguments) throws IOException {
         try (InputStream output = start(arguments)) {
             return JSON.readTree(output.readAllBytes());
         }
@@ -62,11 +62,11 @@ record ForeignProgram(
 
     /** Starts the program and returns its output. A non-zero exit fails the last read. Closing the stream stops the program. */
     InputStream start(String... arguments) throws IOException {
-        return filter(InputStream.nullInputStream(), arguments);
+        return startWithInput(InputStream.nullInputStream(), arguments);
     }
 
     /** Like {@link #start}, with the given standard input. */
-    InputStream filter(InputStream input, String... arguments) throws IOException {
+    InputStream startWithInput(InputStream input, String... arguments) throws IOException {
         ProcessBuilder builder =
                 new ProcessBuilder(Stream.concat(command.stream(), Stream.of(arguments)).toList());
         // Otherwise ssh prompts on the terminal, whatever its input is.

@@ -68,12 +68,12 @@ final class ForeignXattrs {
     }
 
     /** Removes the mode bits that would grant access that a dropped ACL denied. */
-    int narrowed(int mode) {
+    int restrictMode(int mode) {
         return mode & allowedMode;
     }
 
     /** Once an ACL is dropped, the group bits stop being a mask, and its named users and groups count as group or others. */
-    private void narrowFor(List<String> acl) {
+    private void restrictForDroppedAcl(List<String> acl) {
         for (String line : acl) {
             Matcher entry = ACL_ENTRY.matcher(line);
             if (!entry.matches()) {
@@ -117,7 +117,7 @@ final class ForeignXattrs {
             PosixAclEntry entry = parse(line);
             if (entry == null) {
                 if (kind.equals("access")) {
-                    narrowFor(lines);
+                    restrictForDroppedAcl(lines);
                 }
                 sink.skipped(
                         path,

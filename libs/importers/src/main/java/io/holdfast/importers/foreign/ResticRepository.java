@@ -80,7 +80,7 @@ public final class ResticRepository {
         try (InputStream ids = restic.start("list", "snapshots")) {
             missing = new TreeSet<>(new String(ids.readAllBytes(), UTF_8).lines().toList());
         }
-        JsonNode snapshots = restic.json("snapshots", "--json");
+        JsonNode snapshots = restic.runJson("snapshots", "--json");
         snapshots.forEach(snapshot -> missing.remove(snapshot.path("id").asText()));
         if (!missing.isEmpty()) {
             throw restic.failure("restic cannot load the snapshots " + missing);
@@ -104,7 +104,7 @@ public final class ResticRepository {
         for (String path : paths) {
             if (path.equals("/")
                     || !path.startsWith("/")
-                    || path.indexOf(ResticSnapshotReader.REPLACEMENT) >= 0) {
+                    || path.indexOf(ResticSnapshotReader.REPLACEMENT_CHAR) >= 0) {
                 return unknown;
             }
             for (int slash = 0; slash >= 0; slash = path.indexOf('/', slash + 1)) {
@@ -132,6 +132,8 @@ public final class ResticRepository {
                 found.stream()
                         .allMatch(path ->
                                 sources.stream().anyMatch(source -> path.startsWith(source + "/")));
-        return holdAll && !sources.isEmpty() && ImportedSources.fit(sources) ? sources : unknown;
+        return holdAll && !sources.isEmpty() && ImportedSources.areValidSources(sources)
+                ? sources
+                : unknown;
     }
 }

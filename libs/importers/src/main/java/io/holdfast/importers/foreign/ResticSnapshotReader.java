@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResticSnapshotReader {
     /** Replaces each byte that is not UTF-8 in restic's JSON. */
-    static final char REPLACEMENT = 0xfffd;
+    static final char REPLACEMENT_CHAR = 0xfffd;
 
     private static final Map<String, ManifestEntry.Type> SPECIAL_TYPES =
             Map.of(
@@ -83,16 +83,17 @@ final class ResticSnapshotReader {
                 parents.getLast().index++;
                 if (DUMPED_TYPES.contains(node.path("type").asText())) {
                     if (member == null
-                            || !comparable(listed).equals(comparable(member.text("path")))) {
+                            || !comparablePath(listed)
+                                    .equals(comparablePath(member.text("path")))) {
                         throw restic.failure("the dump of snapshot " + id + " lacks " + listed);
                     }
-                    giveDumped(node, member);
+                    emitDumped(node, member);
                     member = tar.next();
                 } else {
                     byte[] path =
                             (parents.getLast().prefix + ResticTrees.name(storedNode()))
                                     .getBytes(ISO_8859_1);
-                    giveSpecial(node, path);
+                    emitSpecial(node, path);
                     if (member != null && Arrays.equals(member.path(), path)) {
                         member = tar.next(); // at the top level, it is dumped as an empty file
                     }
@@ -111,18 +112,18 @@ final class ResticSnapshotReader {
     }
 
     /** Reduces a path to the characters that {@code find} and {@code dump} print identically. */
-    private static String comparable(String path) {
+    private static String comparablePath(String path) {
         return CharMatcher.is('/').trimFrom(CharMatcher.ascii().retainFrom(path));
     }
 
-    private void giveDumped(JsonNode node, TarMember member) throws IOException {
+    private void emitDumped(JsonNode node, TarMember member) throws IOException {
         byte[] path = member.path();
         FileAttributes attributes =
                 attributes(node, ForeignXattrs.of(member, name -> name, sink).values());
         if (member.type() == '5') {
             sink.folder(path, attributes);
             parents.add(new ResticFolder(member.text("path")));
-        } else if (node.path("links").asLong() < 2 || !giveHardLink(node, path)) {
+        } else if (node.path("links").asLong() < 2 || !tryEmitHardLink(node, path)) {
             if (member.type() == '2') {
                 sink.special(path, ManifestEntry.Type.SYMLINK, attributes, linkTarget(member), 0);
             } else {
@@ -132,7 +133,7 @@ final class ResticSnapshotReader {
     }
 
     private byte[] linkTarget(TarMember link) throws IOException {
-        if (link.text("linkpath").contains(ResticTrees.utf8(String.valueOf(REPLACEMENT)))) {
+        if (link.text("linkpath").contains(ResticTrees.utf8(String.valueOf(REPLACEMENT_CHAR)))) {
             JsonNode raw = storedNode().path("linktarget_raw");
             if (raw.isTextual()) {
                 return raw.binaryValue();
@@ -144,11 +145,11 @@ final class ResticSnapshotReader {
         return link.bytes("linkpath");
     }
 
-    private void giveSpecial(JsonNode node, byte[] path) throws IOException {
+    private void emitSpecial(JsonNode node, byte[] path) throws IOException {
         ManifestEntry.Type type = SPECIAL_TYPES.get(node.path("type").asText());
         if (type == null) {
             sink.skipped(path, "the restic node type " + node.path("type") + " is not supported");
-        } else if (!giveHardLink(node, path)) { // restic records no link count for a FIFO
+        } else if (!tryEmitHardLink(node, path)) { // restic records no link count for a FIFO
             ForeignXattrs xattrs = new ForeignXattrs(path, sink);
             for (JsonNode xattr : storedNode().path("extended_attributes")) {
                 xattrs.add(
@@ -165,7 +166,7 @@ final class ResticSnapshotReader {
     }
 
     /** Emits the entry as a hard link if its inode was seen before, and returns whether it did. */
-    private boolean giveHardLink(JsonNode node, byte[] path) throws IOException {
+    private boolean tryEmitHardLink(JsonNode node, byte[] path) throws IOException {
         long inode = (node.has("inode") ? node : storedNode()).path("inode").asLong();
         // Include the mtime, since an inode may be changed or reused during a backup.
         String key =

@@ -32,7 +32,7 @@ final class ResticTrees {
     JsonNode nodes(String id) throws IOException {
         JsonNode nodes = cache.getIfPresent(id);
         if (nodes == null) {
-            nodes = restic.json("cat", "blob", id).path("nodes");
+            nodes = restic.runJson("cat", "blob", id).path("nodes");
             nodes.forEach(node ->
                     ((ObjectNode) node)
                             .retain(

@@ -37,7 +37,7 @@ public final class TarArchive {
     private TarArchive() {}
 
     /** Whether the archive came from standard input, so that only its time identifies it and another may have the same origin. */
-    public static boolean isKnownByTimeAlone(ForeignBackup backup) {
+    public static boolean isIdentifiedByTimeOnly(ForeignBackup backup) {
         return backup.origin().startsWith("tar/") && backup.name().equals(STANDARD_INPUT);
     }
 
@@ -72,23 +72,23 @@ public final class TarArchive {
 
     static void read(InputStream in, String name, EntrySink sink) throws IOException {
         try (in;
-                InputStream plain = explained(name, () -> decompress(in))) {
+                InputStream plain = withErrorContext(name, () -> decompress(in))) {
             TarParser parser = new TarParser(new BufferedInputStream(plain, BUFFER_BYTES));
             TarRead<Optional<TarMember>> next = () -> Optional.ofNullable(parser.next());
-            Optional<TarMember> member = explained(name, next);
+            Optional<TarMember> member = withErrorContext(name, next);
             if (member.isEmpty()) {
                 throw failure(name, new IOException("it has no entries"));
             }
-            for (; member.isPresent(); member = explained(name, next)) {
-                give(member.get(), name, sink);
+            for (; member.isPresent(); member = withErrorContext(name, next)) {
+                emitEntry(member.get(), name, sink);
             }
         }
     }
 
     private static InputStream decompress(InputStream source) throws IOException {
         InputStream in = new BufferedInputStream(source, BUFFER_BYTES);
-        in.mark(TarParser.BLOCK);
-        byte[] start = in.readNBytes(TarParser.BLOCK);
+        in.mark(TarParser.BLOCK_BYTES);
+        byte[] start = in.readNBytes(TarParser.BLOCK_BYTES);
         in.reset();
         if (start.length == 0) {
             throw new IOException("it is empty");
@@ -103,16 +103,17 @@ public final class TarArchive {
         } else if (XZUtils.matches(start, start.length)) {
             return new ForeignProgram(
                             List.of("xz", "-dc"), Map.of(), "its xz data", "Test it with 'xz -t'.")
-                    .filter(in);
+                    .startWithInput(in);
         }
         return in;
     }
 
-    private static void give(TarMember member, String name, EntrySink sink) throws IOException {
+    private static void emitEntry(TarMember member, String name, EntrySink sink)
+            throws IOException {
         byte[] path = member.path();
         byte[] none = {};
-        FileAttributes attributes = explained(name, () -> attributes(member, sink));
-        long device = explained(name, member::device);
+        FileAttributes attributes = withErrorContext(name, () -> attributes(member, sink));
+        long device = withErrorContext(name, member::device);
         switch (member.type()) {
             case '0', '\0', '7', 'S' -> {
                 if (member.text("path").endsWith("/")) { // how pre-ustar archives mark a folder
@@ -163,7 +164,7 @@ public final class TarArchive {
         ForeignXattrs xattrs =
                 ForeignXattrs.of(member, key -> key.replace("%3D", "=").replace("%25", "%"), sink);
         return new FileAttributes(
-                xattrs.narrowed((int) member.number("mode") & 07777),
+                xattrs.restrictMode((int) member.number("mode") & 07777),
                 (int) member.number("uid"),
                 (int) member.number("gid"),
                 new String(member.bytes("uname"), UTF_8),
@@ -177,7 +178,7 @@ public final class TarArchive {
         return new BulkInputStream() {
             @Override
             int readSome(byte[] buffer, int offset, int length) throws IOException {
-                return explained(name, () -> member.content().read(buffer, offset, length));
+                return withErrorContext(name, () -> member.content().read(buffer, offset, length));
             }
         };
     }
@@ -187,7 +188,7 @@ public final class TarArchive {
     }
 
     /** Wraps single reads, so that a failure of the sink is not blamed on the archive. */
-    private static <T> T explained(String name, TarRead<T> read) throws IOException {
+    private static <T> T withErrorContext(String name, TarRead<T> read) throws IOException {
         try {
             return read.run();
         } catch (IOException | IllegalArgumentException e) {

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * attributes and names in other encodings.
  */
 final class TarParser {
-    static final int BLOCK = 512;
+    static final int BLOCK_BYTES = 512;
     private static final int MAX_METADATA_BYTES = 16 << 20;
     private static final int MAX_SPARSE_NUMBERS = 1 << 22;
 
     private final CountingInputStream in;
-    private final Map<String, String> global = new HashMap<>();
+    private final Map<String, String> globalPaxFields = new HashMap<>();
     private long entryEnd;
 
     TarParser(InputStream in) {
@@ -34,7 +34,7 @@ final class TarParser {
     /** Whether these bytes are a block with a correct checksum. */
     static boolean isHeader(byte[] block) {
         try {
-            return block.length == BLOCK && TarUtils.verifyCheckSum(block);
+            return block.length == BLOCK_BYTES && TarUtils.verifyCheckSum(block);
         } catch (IllegalArgumentException e) {
             return false;
         }
@@ -46,7 +46,7 @@ final class TarParser {
         List<Long> extents = new ArrayList<>();
         while (true) {
             skipToBlockAfter(entryEnd);
-            byte[] header = read(BLOCK);
+            byte[] header = read(BLOCK_BYTES);
             if (isZero(header) && fields.isEmpty()) {
                 readEnd();
                 return null;
@@ -54,7 +54,7 @@ final class TarParser {
             require(isHeader(header), "a tar header");
             char type = (char) header[156];
             if ("xXgLK".indexOf(type) < 0) {
-                global.forEach(fields::putIfAbsent);
+                globalPaxFields.forEach(fields::putIfAbsent);
                 addHeader(header, fields);
                 return new TarMember(type, fields, content(header, fields, extents));
             }
@@ -70,7 +70,7 @@ final class TarParser {
                 default ->
                         addPax(
                                 new String(data, ISO_8859_1),
-                                type == 'g' ? global : fields,
+                                type == 'g' ? globalPaxFields : fields,
                                 extents);
             }
         }
@@ -78,7 +78,7 @@ final class TarParser {
 
     /** Reads all that is left, so that a decompressor verifies its checksum and a program its exit status. */
     private void readEnd() throws IOException {
-        for (byte[] rest = read(BLOCK); rest.length > 0; rest = in.readNBytes(BLOCK)) {
+        for (byte[] rest = read(BLOCK_BYTES); rest.length > 0; rest = in.readNBytes(BLOCK_BYTES)) {
             require(isZero(rest), "no data after the end-of-archive marker");
         }
     }
@@ -130,7 +130,7 @@ final class TarParser {
         if (type == 'S') {
             boolean more = addExtents(header, 386, 482, extents);
             while (more) {
-                more = addExtents(read(BLOCK), 0, 504, extents);
+                more = addExtents(read(BLOCK_BYTES), 0, 504, extents);
             }
             fields.put("GNU.sparse.realsize", Long.toString(number(header, 483, 12)));
         }
@@ -190,7 +190,7 @@ final class TarParser {
     }
 
     private void skipToBlockAfter(long position) throws IOException {
-        long count = position - in.getCount() + Math.floorMod(-position, BLOCK);
+        long count = position - in.getCount() + Math.floorMod(-position, BLOCK_BYTES);
         new EntryContent(in, count).skipNBytes(count);
     }
 
@@ -198,8 +198,8 @@ final class TarParser {
         return new EntryContent(in, count).readNBytes(count);
     }
 
-    private void require(boolean holds, String expected) throws IOException {
-        if (!holds) {
+    private void require(boolean condition, String expected) throws IOException {
+        if (!condition) {
             throw new IOException("expected " + expected + " before byte " + in.getCount());
         }
     }

@@ -38,7 +38,7 @@ import java.util.regex.Pattern;
 
 /** A stopped cluster of format 1: the newest state of any node, and the frames of all nodes. Read-only. Not thread-safe. */
 public final class Format1Cluster implements Closeable {
-    private static final Pattern DATA_FOLDER =
+    private static final Pattern DATA_FOLDER_PATTERN =
             Pattern.compile("(?m)^data: +(['\"]?)(.+?)\\1( +#.*| *)$");
 
     /** A legal hold on one piece, or on all pieces of a client. */
@@ -61,7 +61,7 @@ public final class Format1Cluster implements Closeable {
             Path root = node.resolve("identity/ca.pem");
             if (Files.isReadable(root)
                     && Pem.readCertificates(root).getFirst().getBasicConstraints() == 2) {
-                throw Format1Files.otherFormat(node);
+                throw Format1Files.wrongFormatError(node);
             }
             packs.addStore(dataFolder(node).resolve("store"));
         }
@@ -109,7 +109,8 @@ public final class Format1Cluster implements Closeable {
 
     private static Path dataFolder(Path node) throws IOException {
         Path config = node.resolve("node.yml");
-        Matcher data = DATA_FOLDER.matcher(Files.exists(config) ? Files.readString(config) : "");
+        Matcher data =
+                DATA_FOLDER_PATTERN.matcher(Files.exists(config) ? Files.readString(config) : "");
         return node.resolve(data.find() ? data.group(2) : "data");
     }
 
@@ -228,7 +229,7 @@ public final class Format1Cluster implements Closeable {
         }
         for (ByteString header : others) {
             try {
-                Format1Message body = packs.piece(header);
+                Format1Message body = packs.readPieceBody(header);
                 Format1Piece piece = Format1Piece.ofBody(body, header);
                 if (pieces.containsKey(piece.id()) || state.expired.contains(piece.id())) {
                     continue;

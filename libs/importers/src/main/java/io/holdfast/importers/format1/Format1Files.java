@@ -53,7 +53,7 @@ final class Format1Files {
         return bytes.getInt(offset + length) == (int) crc.getValue();
     }
 
-    static IOException otherFormat(Path path) {
+    static IOException wrongFormatError(Path path) {
         return new IOException(
                 path
                         + " is not of format 1, so nothing was read. A cluster of a later format needs no import: start it with this version.");

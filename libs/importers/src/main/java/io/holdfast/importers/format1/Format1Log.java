@@ -28,7 +28,7 @@ final class Format1Log {
 
     Format1Log(Path lineage, Consumer<String> warn) throws IOException {
         for (Path file :
-                byLastNumber(lineage.resolve("sm"), "snapshot\\.\\d+_\\d{1,18}").reversed()) {
+                listByIndex(lineage.resolve("sm"), "snapshot\\.\\d+_\\d{1,18}").reversed()) {
             Optional<ByteString> snapshot = Format1Files.readChecked(file, "HFSN");
             if (snapshot.isPresent()) {
                 ByteBuffer header = snapshot.get().asReadOnlyByteBuffer();
@@ -40,7 +40,7 @@ final class Format1Log {
             warn.accept("The snapshot " + file + " is damaged and was skipped.");
         }
         for (Path file :
-                byLastNumber(lineage.resolve("current"), "log_(inprogress_|\\d+-)\\d{1,18}")) {
+                listByIndex(lineage.resolve("current"), "log_(inprogress_|\\d+-)\\d{1,18}")) {
             byte[] segment = Files.readAllBytes(file);
             try {
                 replay(segment);
@@ -52,7 +52,7 @@ final class Format1Log {
         }
     }
 
-    private static List<Path> byLastNumber(Path folder, String regex) throws IOException {
+    private static List<Path> listByIndex(Path folder, String regex) throws IOException {
         return Format1Files.list(folder, regex).stream()
                 .sorted(
                         Comparator.comparingLong(file ->

@@ -22,7 +22,7 @@ final class Format1Manifest {
     private final Format1Packs packs;
     private final Format1Packs.Decoder decoder;
     private final EntrySink sink;
-    private final Map<Long, ByteString> firstNames = new HashMap<>();
+    private final Map<Long, ByteString> hardLinkTargets = new HashMap<>();
 
     Format1Manifest(Format1Packs packs, Format1Packs.Decoder decoder, EntrySink sink) {
         this.packs = packs;
@@ -34,29 +34,29 @@ final class Format1Manifest {
         ByteString path = ByteString.copyFromUtf8(source);
         ByteString root;
         try {
-            root = packs.piece(header).bytes(4);
+            root = packs.readPieceBody(header).bytes(4);
         } catch (IOException e) {
             throw unreadable(path, e);
         }
         // The root is a directory with one nameless entry: the source itself.
-        entry(path, node(path, root).message(2).message(1));
+        emitEntry(path, readNode(path, root).message(2).message(1));
     }
 
-    private void directory(ByteString path, ByteString id) throws IOException {
-        Format1Message node = node(path, id);
+    private void walkDirectory(ByteString path, ByteString id) throws IOException {
+        Format1Message node = readNode(path, id);
         ByteString prefix = path.endsWith(SLASH) ? path : path.concat(SLASH);
         for (Format1Message entry : node.message(2).messages(1)) {
-            entry(prefix.concat(entry.bytes(1)), entry);
+            emitEntry(prefix.concat(entry.bytes(1)), entry);
         }
         for (Format1Message part : node.message(3).messages(1)) {
-            directory(path, part.bytes(1));
+            walkDirectory(path, part.bytes(1));
         }
     }
 
-    private void entry(ByteString path, Format1Message entry) throws IOException {
+    private void emitEntry(ByteString path, Format1Message entry) throws IOException {
         byte[] name = path.toByteArray();
         ByteString first =
-                entry.number(11) == 0 ? null : firstNames.putIfAbsent(entry.number(11), path);
+                entry.number(11) == 0 ? null : hardLinkTargets.putIfAbsent(entry.number(11), path);
         if (first != null) {
             sink.hardLink(name, first.toByteArray());
             return;
@@ -65,18 +65,18 @@ final class Format1Manifest {
             case 1 -> sink.file(name, attributes(entry), new Content(path, entry));
             case 2 -> {
                 sink.folder(name, attributes(entry));
-                directory(path, entry.bytes(15));
+                walkDirectory(path, entry.bytes(15));
             }
-            case 3 -> special(name, ManifestEntry.Type.SYMLINK, entry);
-            case 4 -> special(name, ManifestEntry.Type.FIFO, entry);
-            case 5 -> special(name, ManifestEntry.Type.SOCKET, entry);
-            case 6 -> special(name, ManifestEntry.Type.CHARACTER_DEVICE, entry);
-            case 7 -> special(name, ManifestEntry.Type.BLOCK_DEVICE, entry);
+            case 3 -> emitSpecial(name, ManifestEntry.Type.SYMLINK, entry);
+            case 4 -> emitSpecial(name, ManifestEntry.Type.FIFO, entry);
+            case 5 -> emitSpecial(name, ManifestEntry.Type.SOCKET, entry);
+            case 6 -> emitSpecial(name, ManifestEntry.Type.CHARACTER_DEVICE, entry);
+            case 7 -> emitSpecial(name, ManifestEntry.Type.BLOCK_DEVICE, entry);
             default -> sink.skipped(name, "its type is unknown");
         }
     }
 
-    private void special(byte[] path, ManifestEntry.Type type, Format1Message entry)
+    private void emitSpecial(byte[] path, ManifestEntry.Type type, Format1Message entry)
             throws IOException {
         sink.special(
                 path, type, attributes(entry), entry.bytes(10).toByteArray(), entry.number(12));
@@ -97,11 +97,11 @@ final class Format1Manifest {
                 xattrs);
     }
 
-    private Format1Message node(ByteString path, ByteString id) throws IOException {
-        return Format1Message.parseVersioned(frame(path, id));
+    private Format1Message readNode(ByteString path, ByteString id) throws IOException {
+        return Format1Message.parseVersioned(readFrame(path, id));
     }
 
-    private ByteString frame(ByteString path, ByteString id) throws IOException {
+    private ByteString readFrame(ByteString path, ByteString id) throws IOException {
         try {
             return packs.read(id, decoder);
         } catch (IOException e) {
@@ -136,11 +136,11 @@ final class Format1Manifest {
         private boolean fill() throws IOException {
             while (!chunk.hasRemaining()) {
                 if (ids.size() >= 32) {
-                    chunk = frame(path, ids.substring(0, 32)).asReadOnlyByteBuffer();
+                    chunk = readFrame(path, ids.substring(0, 32)).asReadOnlyByteBuffer();
                     ids = ids.substring(32);
                     remaining -= chunk.remaining();
                 } else if (!nodes.isEmpty()) {
-                    Format1Message node = node(path, nodes.pop());
+                    Format1Message node = readNode(path, nodes.pop());
                     ids = node.message(4).bytes(1);
                     node.message(5)
                             .messages(1)

@@ -25,7 +25,7 @@ final class Format1Packs {
     private static final int RECORD_MAGIC = 0x48465243; // HFRC
     private static final int MIN_FRAME_BYTES = 80;
     private static final int MAX_FRAME_BYTES = 5 << 20;
-    private static final int PIECE = 3;
+    private static final int PIECE_FRAME_KIND = 3;
     private static final int PIECE_HEADER_BYTES = 112;
 
     /** Verifies a frame against its id, and returns its plain bytes. */
@@ -51,7 +51,7 @@ final class Format1Packs {
                         file.map(FileChannel.MapMode.READ_ONLY, 0, file.size(), arena)
                                 .asByteBuffer();
                 if (Format1Files.hasCrc(bytes, 0, PACK_HEADER_BYTES - 4) && bytes.getInt(4) != 1) {
-                    throw Format1Files.otherFormat(store);
+                    throw Format1Files.wrongFormatError(store);
                 }
                 if (!readIndex(pack)) {
                     scan(pack, bytes);
@@ -97,8 +97,7 @@ final class Format1Packs {
             }
         }
         if (damaged) {
-            warn.accept(
-                    "The pack " + pack + " has torn or damaged records, which were skipped.");
+            warn.accept("The pack " + pack + " has torn or damaged records, which were skipped.");
         }
     }
 
@@ -111,7 +110,7 @@ final class Format1Packs {
                         offset,
                         Math.clamp(length, MIN_FRAME_BYTES, MAX_FRAME_BYTES),
                         copies.get(id)));
-        if (kind == PIECE) {
+        if (kind == PIECE_FRAME_KIND) {
             pieceHeaders.add(id);
         }
     }
@@ -138,7 +137,7 @@ final class Format1Packs {
     }
 
     /** The PieceBody of a PIECE frame, which is not encrypted. */
-    Format1Message piece(ByteString header) throws IOException {
+    Format1Message readPieceBody(ByteString header) throws IOException {
         return Format1Message.parseVersioned(read(header, Format1Packs::pieceBody));
     }
 

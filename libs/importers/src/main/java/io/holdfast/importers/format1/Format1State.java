@@ -23,7 +23,7 @@ import java.util.UUID;
  * repeated here.
  */
 final class Format1State {
-    private static final int REMEMBERED_ENTRIES = 10_000;
+    private static final int DEDUP_WINDOW_ENTRIES = 10_000;
     private static final long ANY_VERSION = -1;
 
     final Map<UUID, Resource> resources = new TreeMap<>();
@@ -38,7 +38,7 @@ final class Format1State {
     final Map<String, String> keySlots = new TreeMap<>();
 
     private final Map<UUID, Long> versions = new HashMap<>();
-    private final Map<UUID, Long> operations = new HashMap<>();
+    private final Map<UUID, Long> indexByOperation = new HashMap<>();
     private final Set<UUID> openJobs = new HashSet<>();
     private final List<ByteString> seedChunks = new ArrayList<>();
     private Format1Message seed = new Format1Message(UnknownFieldSet.getDefaultInstance());
@@ -77,7 +77,7 @@ final class Format1State {
             lineage = begun.message(1).bytes(2);
         }
         for (Format1Message operation : state.messages(11)) {
-            operations.put(operation.uuid(1), seededAt.orElse(operation.number(2)));
+            indexByOperation.put(operation.uuid(1), seededAt.orElse(operation.number(2)));
         }
         beginSeed(state.message(12));
         droppedJobs = state.number(14) > 0;
@@ -93,11 +93,11 @@ final class Format1State {
 
     /** Applies a log entry, unless it is a duplicate or was refused. */
     void apply(Format1Message entry, long index) throws IOException {
-        Long first = operations.get(entry.uuid(2));
-        if (first != null && index - first <= REMEMBERED_ENTRIES) {
+        Long first = indexByOperation.get(entry.uuid(2));
+        if (first != null && index - first <= DEDUP_WINDOW_ENTRIES) {
             return;
         }
-        operations.put(entry.uuid(2), index);
+        indexByOperation.put(entry.uuid(2), index);
         int kind = Collections.max(entry.fields().asMap().keySet());
         boolean changesEpoch = kind >= 17 && kind <= 20;
         if (changesEpoch ? entry.number(3) < epoch : !isSeeded() || entry.number(3) != epoch) {

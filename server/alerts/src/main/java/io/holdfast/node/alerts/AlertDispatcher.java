@@ -36,15 +36,15 @@ import org.slf4j.LoggerFactory;
 public final class AlertDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(AlertDispatcher.class);
 
-    private final String self;
-    private final Path books;
+    private final String nodeId;
+    private final Path sentAlertsFolder;
     private final AlertTransport transport;
-    private final Consumer<StateCommand> record;
-    private final Function<AdminReportReader.Scope, AdminReport> reports;
-    private final Executor threads;
+    private final Consumer<StateCommand> stateWriter;
+    private final Function<AdminReportReader.Scope, AdminReport> reportBuilder;
+    private final Executor executor;
     private final Timing timing;
     private final Map<UUID, AlertOutbox> outboxes = new ConcurrentHashMap<>();
-    private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> alertsInProgress = ConcurrentHashMap.newKeySet();
     private HealthSnapshot.@Nullable Leader leader;
     private Duration leaderSince = Duration.ZERO;
 
@@ -54,37 +54,38 @@ public final class AlertDispatcher {
      * @param reportBuilder builds a report, or throws an {@link ApiException}
      */
     public AlertDispatcher(
-            String self,
-            Path data,
+            String nodeId,
+            Path dataFolder,
             PrivateKey key,
-            Consumer<StateCommand> record,
-            Function<AdminReportReader.Scope, AdminReport> reports,
-            Executor threads,
+            Consumer<StateCommand> stateWriter,
+            Function<AdminReportReader.Scope, AdminReport> reportBuilder,
+            Executor executor,
             Timing timing) {
         this(
-                self,
-                data.resolve("alerts"),
-                new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT),
-                record,
-                reports,
-                threads,
+                nodeId,
+                dataFolder.resolve("alerts"),
+                new MultiChannelAlertTransport(
+                        nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT),
+                stateWriter,
+                reportBuilder,
+                executor,
                 timing);
     }
 
     AlertDispatcher(
-            String self,
-            Path books,
+            String nodeId,
+            Path sentAlertsFolder,
             AlertTransport transport,
-            Consumer<StateCommand> record,
-            Function<AdminReportReader.Scope, AdminReport> reports,
-            Executor threads,
+            Consumer<StateCommand> stateWriter,
+            Function<AdminReportReader.Scope, AdminReport> reportBuilder,
+            Executor executor,
             Timing timing) {
-        this.self = self;
-        this.books = books;
+        this.nodeId = nodeId;
+        this.sentAlertsFolder = sentAlertsFolder;
         this.transport = transport;
-        this.record = record;
-        this.reports = reports;
-        this.threads = threads;
+        this.stateWriter = stateWriter;
+        this.reportBuilder = reportBuilder;
+        this.executor = executor;
         this.timing = timing;
     }
 
@@ -93,10 +94,10 @@ public final class AlertDispatcher {
      *
      * @param now the node's uptime, by a monotonic clock
      */
-    public void round(ClusterState state, Supplier<HealthSnapshot> look, Duration now) {
+    public void dispatch(ClusterState state, Supplier<HealthSnapshot> snapshots, Duration now) {
         for (UUID id : List.copyOf(outboxes.keySet())) {
             if (state.resource(id).isEmpty()) {
-                Objects.requireNonNull(outboxes.remove(id)).drop();
+                Objects.requireNonNull(outboxes.remove(id)).deleteState();
             }
         }
         List<VersionedResource> alerts = state.resources(Resource.Type.ALERT);
@@ -104,29 +105,29 @@ public final class AlertDispatcher {
             leader = null;
             return;
         }
-        HealthSnapshot snapshot = look.get();
+        HealthSnapshot snapshot = snapshots.get();
         if (snapshot.leader() != leader) {
             leader = snapshot.leader();
             leaderSince = now;
         }
-        PendingAlerts pending = new PendingAlerts(self, snapshot, now.minus(leaderSince), timing);
+        PendingAlerts pending = new PendingAlerts(nodeId, snapshot, now.minus(leaderSince), timing);
         for (VersionedResource alert : alerts) {
-            if (busy.add(alert.resource().id())) {
-                threads.execute(() -> serve(alert.resource(), pending, now));
+            if (alertsInProgress.add(alert.resource().id())) {
+                executor.execute(() -> processAlert(alert.resource(), pending, now));
             }
         }
     }
 
-    private void serve(Resource alert, PendingAlerts pending, Duration now) {
+    private void processAlert(Resource alert, PendingAlerts pending, Duration now) {
         try {
-            outbox(alert).round(alert, pending, now);
+            outbox(alert).sendDue(alert, pending, now);
         } catch (ApiException e) {
             LOG.info(
                     "Alert {} will try again to make its report, or to record a delivery: {}",
                     LogSanitizer.of(alert.name()),
                     e.getMessage());
         } finally {
-            busy.remove(alert.id());
+            alertsInProgress.remove(alert.id());
         }
     }
 
@@ -137,16 +138,16 @@ public final class AlertDispatcher {
                         new AlertOutbox(
                                 id,
                                 transport,
-                                new SentAlertsFile(books.resolve(id + ".json")),
-                                record,
-                                reports,
-                                timing.of(Timing.Wait.ALERT_RETRY)));
+                                new SentAlertsFile(sentAlertsFolder.resolve(id + ".json")),
+                                stateWriter,
+                                reportBuilder,
+                                timing.durationOf(Timing.Wait.ALERT_RETRY)));
     }
 
     /** Returns the alerts that this node cannot send, sorted by name. */
-    public List<HostHealthReport.UnsentAlert> mute() {
+    public List<HostHealthReport.UnsentAlert> unsentAlerts() {
         return outboxes.values().stream()
-                .flatMap(o -> o.mute().stream())
+                .flatMap(o -> o.deliveryProblem().stream())
                 .sorted(Comparator.comparing(HostHealthReport.UnsentAlert::alert))
                 .toList();
     }
@@ -156,12 +157,12 @@ public final class AlertDispatcher {
      *
      * @return the problem, unless all recipients are known to have received it
      */
-    public Optional<String> test(String cluster, Resource alert) {
+    public Optional<String> sendTest(String cluster, Resource alert) {
         AlertLine test =
                 new AlertLine(
                         "test",
-                        "node " + self,
-                        "This is only a test: node " + self + " can reach you",
+                        "node " + nodeId,
+                        "This is only a test: node " + nodeId + " can reach you",
                         "holdfast status");
         AlertOutbox outbox = outbox(alert);
         outbox.send(
@@ -169,12 +170,12 @@ public final class AlertDispatcher {
                 new AlertMessage(
                         UUID.randomUUID(),
                         cluster,
-                        self,
+                        nodeId,
                         alert.name(),
                         List.of(test),
                         List.of(),
                         List.of(),
                         false));
-        return outbox.mute().map(HostHealthReport.UnsentAlert::why);
+        return outbox.deliveryProblem().map(HostHealthReport.UnsentAlert::why);
     }
 }

@@ -15,21 +15,21 @@ record AlertLine(String kind, String subject, String what, String next) {
     static final String ALARM = "alarm";
     static final String FAILOVER = "failover";
     static final String SWITCHOVER = "switchover";
-    static final String CLIENT = "client ";
+    static final String CLIENT_PREFIX = "client ";
 
     /** Most severe first, and cluster problems before client problems, so that clients cannot crowd them out of a message. */
     static final Comparator<AlertLine> ORDER =
             Comparator.comparing(AlertLine::severity)
                     .thenComparing(n -> n.kind().equals(ALARM))
-                    .thenComparing(AlertLine::isOfClient)
+                    .thenComparing(AlertLine::isAboutClient)
                     .thenComparing(AlertLine::key);
 
     /** Problems known only to the node that has them. That node reports them even if it is not the leader. */
-    private static final Set<String> OWN =
+    private static final Set<String> NODE_LOCAL_KINDS =
             Set.of(NO_LEADER, ALARM, "audit-not-kept", "console", "index", "not-pushed", "stuck");
 
     /** Kinds whose text may contain client-supplied words after the first {@link #QUOTE_PATTERN} match. */
-    private static final Set<String> QUOTING =
+    private static final Set<String> QUOTING_KINDS =
             Set.of(
                     ALARM,
                     "certificate",
@@ -40,20 +40,22 @@ record AlertLine(String kind, String subject, String what, String next) {
                     "warned-backup");
 
     /** Group 1 is the trusted start of the text. For an alarm it includes the alarm's kind, which follows the first colon. */
-    private static final Pattern QUOTE = Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
+    private static final Pattern QUOTE_PATTERN =
+            Pattern.compile("^((?:ALARM .*?: )?.*?)(?:: |, \")");
 
-    private static final int MOST_CHARS = 500;
+    private static final int MAX_CHARS = 500;
 
     /** Kinds whose text may end in a command listing 30 backup ids, which must not be truncated. */
-    private static final Set<String> LISTING = Set.of("damage", "deletion-fails", "pool-member");
+    private static final Set<String> LISTING_KINDS =
+            Set.of("damage", "deletion-fails", "pool-member");
 
-    private static final int MOST_LISTING_CHARS = 2_200;
-    private static final Pattern LINK = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
+    private static final int MAX_LISTING_CHARS = 2_200;
+    private static final Pattern LINK_PATTERN = Pattern.compile("(?i):(?=//)|(?<=\\bwww)\\.");
 
     AlertLine {
-        subject = harmless(subject);
-        what = harmless(what, LISTING.contains(kind) ? MOST_LISTING_CHARS : MOST_CHARS);
-        next = harmless(next);
+        subject = sanitize(subject);
+        what = sanitize(what, LISTING_KINDS.contains(kind) ? MAX_LISTING_CHARS : MAX_CHARS);
+        next = sanitize(next);
     }
 
     static AlertLine of(Need need) {
@@ -66,19 +68,20 @@ record AlertLine(String kind, String subject, String what, String next) {
         return new AlertLine(parts[0], parts[parts.length - 1], "", "");
     }
 
-    static String harmless(String text) {
-        return harmless(text, MOST_CHARS);
+    static String sanitize(String text) {
+        return sanitize(text, MAX_CHARS);
     }
 
-    private static String harmless(String text, int most) {
-        String line = LINK.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
-        return LogSanitizer.of(line, most);
+    private static String sanitize(String text, int maxChars) {
+        String line =
+                LINK_PATTERN.matcher(text).replaceAll("[$0]").replace('<', '‹').replace('>', '›');
+        return LogSanitizer.of(line, maxChars);
     }
 
     /** Removes client-supplied text, which could make a mail filter drop the whole message. */
-    AlertLine unquoted() {
-        Matcher ours = QUOTE.matcher(what);
-        return QUOTING.contains(kind) && ours.find()
+    AlertLine withoutClientText() {
+        Matcher ours = QUOTE_PATTERN.matcher(what);
+        return QUOTING_KINDS.contains(kind) && ours.find()
                 ? new AlertLine(kind, subject, ours.group(1), next)
                 : this;
     }
@@ -92,12 +95,12 @@ record AlertLine(String kind, String subject, String what, String next) {
         return NeedSeverity.isCritical(kind) ? Severity.CRITICAL : Severity.WARNING;
     }
 
-    boolean isOwn() {
-        return OWN.contains(kind);
+    boolean isNodeLocal() {
+        return NODE_LOCAL_KINDS.contains(kind);
     }
 
-    boolean isOfClient() {
-        return subject.startsWith(CLIENT);
+    boolean isAboutClient() {
+        return subject.startsWith(CLIENT_PREFIX);
     }
 
     /** Whether this is a one-time event, which is never reported as resolved. */
@@ -107,6 +110,6 @@ record AlertLine(String kind, String subject, String what, String next) {
 
     /** Whether the problem is critical and cannot be caused by a client. */
     boolean isUrgent() {
-        return severity() == Severity.CRITICAL && !isOfClient() && !kind.equals(ALARM);
+        return severity() == Severity.CRITICAL && !isAboutClient() && !kind.equals(ALARM);
     }
 }

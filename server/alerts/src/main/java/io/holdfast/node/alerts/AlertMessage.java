@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
  * One alert message, in each of its formats. Pure. Each form is bounded, and says what it leaves out; none is read as markup.
  *
  * @param id stable when any node resends the same content
- * @param news problems not yet reported to the recipients
- * @param over reported problems that are now resolved
- * @param still keys of the problems reported earlier that are not resolved
- * @param whole whether the sender speaks for the cluster, not only for itself
+ * @param newProblems problems not yet reported to the recipients
+ * @param resolved reported problems that are now resolved
+ * @param stillOpen keys of the problems reported earlier that are not resolved
+ * @param clusterWide whether the sender speaks for the cluster, not only for itself
  * @param reminder whether its problems were reported before and are still open
  */
 record AlertMessage(
@@ -28,24 +28,24 @@ record AlertMessage(
         String cluster,
         String node,
         String alert,
-        List<AlertLine> news,
-        List<AlertLine> over,
-        List<String> still,
-        boolean whole,
+        List<AlertLine> newProblems,
+        List<AlertLine> resolved,
+        List<String> stillOpen,
+        boolean clusterWide,
         boolean reminder)
         implements ChannelMessage {
-    private static final int MOST_LINES = 60;
+    private static final int MAX_LINES = 60;
 
     /** Teams accepts 28 kB, including the JSON around the lines. */
-    private static final int MOST_BYTES = 18_000;
+    private static final int MAX_BYTES = 18_000;
 
-    private static final int MOST_ITEMS = 1_000;
+    private static final int MAX_JSON_ITEMS = 1_000;
 
     AlertMessage {
-        cluster = AlertLine.harmless(cluster);
-        alert = AlertLine.harmless(alert);
-        news = news.stream().sorted(AlertLine.ORDER).toList();
-        over = over.stream().sorted(AlertLine.ORDER).toList();
+        cluster = AlertLine.sanitize(cluster);
+        alert = AlertLine.sanitize(alert);
+        newProblems = newProblems.stream().sorted(AlertLine.ORDER).toList();
+        resolved = resolved.stream().sorted(AlertLine.ORDER).toList();
     }
 
     /** Creates a message that is not a reminder. */
@@ -54,32 +54,34 @@ record AlertMessage(
             String cluster,
             String node,
             String alert,
-            List<AlertLine> news,
-            List<AlertLine> over,
-            List<String> still,
-            boolean whole) {
-        this(id, cluster, node, alert, news, over, still, whole, false);
+            List<AlertLine> newProblems,
+            List<AlertLine> resolved,
+            List<String> stillOpen,
+            boolean clusterWide) {
+        this(id, cluster, node, alert, newProblems, resolved, stillOpen, clusterWide, false);
     }
 
-    boolean isAllWell() {
-        return whole && news.isEmpty() && still.isEmpty();
+    boolean isAllClear() {
+        return clusterWide && newProblems.isEmpty() && stillOpen.isEmpty();
     }
 
     /** Returns {@code critical} or {@code warning}, or {@code over} if there are no new problems. */
     @Override
     public String severity() {
-        return news.isEmpty() ? "over" : AlertResource.word(news.getFirst().severity());
+        return newProblems.isEmpty()
+                ? "over"
+                : AlertResource.word(newProblems.getFirst().severity());
     }
 
     /** Built only from kinds and names, never from client-supplied text. */
     @Override
     public String subject() {
-        List<AlertLine> about = news.isEmpty() ? over : news;
+        List<AlertLine> about = newProblems.isEmpty() ? resolved : newProblems;
         return "[Holdfast "
                 + cluster
                 + "] "
                 + (reminder ? "Still open: " : "")
-                + (isAllWell()
+                + (isAllClear()
                         ? "All problems are resolved"
                         : severity().toUpperCase(Locale.ROOT)
                                 + " "
@@ -94,15 +96,15 @@ record AlertMessage(
         List<String> lines = new ArrayList<>();
         Map<String, Integer> left = new TreeMap<>();
         int bytes = 0;
-        for (int i = 0; i < news.size() + over.size(); i++) {
-            boolean isNew = i < news.size();
-            AlertLine notice = isNew ? news.get(i) : over.get(i - news.size());
+        for (int i = 0; i < newProblems.size() + resolved.size(); i++) {
+            boolean isNew = i < newProblems.size();
+            AlertLine notice = isNew ? newProblems.get(i) : resolved.get(i - newProblems.size());
             String line =
                     isNew
                             ? notice.severity() + " " + notice.what() + ". Next: " + notice.next()
                             : "OVER " + notice.key();
             bytes += Json.of(line).print().getBytes(StandardCharsets.UTF_8).length;
-            if (i < MOST_LINES && bytes <= MOST_BYTES) {
+            if (i < MAX_LINES && bytes <= MAX_BYTES) {
                 lines.add(line);
             } else {
                 left.merge(isNew ? notice.kind() : "over", 1, Integer::sum);
@@ -116,13 +118,13 @@ record AlertMessage(
                                     Collectors.joining(
                                             ", ", "And more: ", ". See: holdfast status")));
         }
-        if (!still.isEmpty()) {
+        if (!stillOpen.isEmpty()) {
             lines.add(
-                    Counts.of(still.size(), "earlier problem")
+                    Counts.of(stillOpen.size(), "earlier problem")
                             + " may still be open: "
-                            + LogSanitizer.of(String.join(", ", still), 300)
+                            + LogSanitizer.of(String.join(", ", stillOpen), 300)
                             + ". See: holdfast status");
-        } else if (isAllWell()) {
+        } else if (isAllClear()) {
             lines.add("No open problems for this alert.");
         }
         lines.add("Sent by node " + node + " for alert " + alert + ".");
@@ -139,12 +141,12 @@ record AlertMessage(
                 .put("severity", severity())
                 .put("subject", subject())
                 .put("text", text())
-                .put("allWell", isAllWell())
-                .put("stillOpen", still.size())
-                .put("news", items(news))
-                .put("newsCount", news.size())
-                .put("over", items(over))
-                .put("overCount", over.size())
+                .put("allWell", isAllClear())
+                .put("stillOpen", stillOpen.size())
+                .put("news", items(newProblems))
+                .put("newsCount", newProblems.size())
+                .put("over", items(resolved))
+                .put("overCount", resolved.size())
                 .put("reminder", reminder)
                 .build();
     }
@@ -152,7 +154,7 @@ record AlertMessage(
     private static Json items(List<AlertLine> notices) {
         return Json.array(
                 notices.stream()
-                        .limit(MOST_ITEMS)
+                        .limit(MAX_JSON_ITEMS)
                         .map(n ->
                                 Json.strings(
                                         Map.of(

@@ -33,128 +33,132 @@ import org.slf4j.LoggerFactory;
  */
 final class AlertOutbox {
     private static final Logger LOG = LoggerFactory.getLogger(AlertOutbox.class);
-    private static final int KEYS_OF_ENTRY = 500;
+    private static final int MAX_KEYS_PER_COMMAND = 500;
 
-    private final UUID id;
+    private final UUID alertId;
     private final AlertTransport transport;
-    private final SentAlertsFile own;
+    private final SentAlertsFile localSentAlerts;
     private final DeferredMailQueue deferred;
-    private final Consumer<StateCommand> record;
-    private final Function<AdminReportReader.Scope, AdminReport> reports;
-    private final AlertRateLimiter pacing;
-    private final AlertRateLimiter reportPacing;
+    private final Consumer<StateCommand> stateWriter;
+    private final Function<AdminReportReader.Scope, AdminReport> reportBuilder;
+    private final AlertRateLimiter rateLimiter;
+    private final AlertRateLimiter reportRateLimiter;
 
     /** Records of sent messages that the cluster state does not show yet. */
-    private List<StateCommand.AlertTold> unnoted = List.of();
+    private List<StateCommand.AlertTold> unconfirmedRecords = List.of();
 
-    private volatile Optional<HostHealthReport.UnsentAlert> lack = Optional.empty();
-    private volatile Optional<HostHealthReport.UnsentAlert> failure = Optional.empty();
-    private @Nullable Resource tried;
+    private volatile Optional<HostHealthReport.UnsentAlert> configProblem = Optional.empty();
+    private volatile Optional<HostHealthReport.UnsentAlert> sendFailure = Optional.empty();
+    private @Nullable Resource lastCheckedAlert;
 
     AlertOutbox(
-            UUID id,
+            UUID alertId,
             AlertTransport transport,
-            SentAlertsFile own,
-            Consumer<StateCommand> record,
-            Function<AdminReportReader.Scope, AdminReport> reports,
-            Duration firstRetry) {
-        this.pacing = new AlertRateLimiter(firstRetry);
-        this.reportPacing = new AlertRateLimiter(firstRetry);
-        this.id = id;
+            SentAlertsFile localSentAlerts,
+            Consumer<StateCommand> stateWriter,
+            Function<AdminReportReader.Scope, AdminReport> reportBuilder,
+            Duration initialRetryDelay) {
+        this.rateLimiter = new AlertRateLimiter(initialRetryDelay);
+        this.reportRateLimiter = new AlertRateLimiter(initialRetryDelay);
+        this.alertId = alertId;
         this.transport = transport;
-        this.own = own;
+        this.localSentAlerts = localSentAlerts;
         this.deferred = new DeferredMailQueue(transport);
-        this.record = record;
-        this.reports = reports;
+        this.stateWriter = stateWriter;
+        this.reportBuilder = reportBuilder;
     }
 
     /** Returns why the alert cannot be sent. A failure is reported until a send succeeds. */
-    Optional<HostHealthReport.UnsentAlert> mute() {
-        return lack.or(() ->
-                Stream.concat(failure.stream(), deferred.problem().stream())
+    Optional<HostHealthReport.UnsentAlert> deliveryProblem() {
+        return configProblem.or(() ->
+                Stream.concat(sendFailure.stream(), deferred.problem().stream())
                         .reduce((a, b) ->
                                 new HostHealthReport.UnsentAlert(
                                         a.alert(), a.why() + "; " + b.why())));
     }
 
-    void drop() {
-        own.drop();
+    void deleteState() {
+        localSentAlerts.delete();
     }
 
-    void round(Resource resource, PendingAlerts pending, Duration now) {
-        check(resource);
+    void sendDue(Resource resource, PendingAlerts pending, Duration now) {
+        checkConfig(resource);
         deferred.retryIfDue(resource, now);
-        SentAlerts shared = pending.state.alertBook(id);
-        if (!unnoted.isEmpty() && shared.messages() >= unnoted.getLast().messages()) {
-            unnoted = List.of();
+        SentAlerts shared = pending.state.alertBook(alertId);
+        if (!unconfirmedRecords.isEmpty()
+                && shared.messages() >= unconfirmedRecords.getLast().messages()) {
+            unconfirmedRecords = List.of();
         }
-        if (pending.leads() && !unnoted.isEmpty()) {
-            unnoted.forEach(record);
+        if (pending.isLeader() && !unconfirmedRecords.isEmpty()) {
+            unconfirmedRecords.forEach(stateWriter);
             return;
         }
         sendProblems(resource, pending, now);
-        if (pending.leads() && unnoted.isEmpty()) {
+        if (pending.isLeader() && unconfirmedRecords.isEmpty()) {
             sendReport(resource, pending, now);
         }
     }
 
     private void sendProblems(Resource resource, PendingAlerts pending, Duration now) {
         AlertResource alert = AlertResource.of(resource);
-        SentAlerts shared = pending.state.alertBook(id);
-        Map<String, Long> told = new TreeMap<>(own.book().open());
-        if (pending.leads()) {
-            told.putAll(shared.open());
-            told.keySet().removeIf(ReportPeriods::isKey);
+        SentAlerts shared = pending.state.alertBook(alertId);
+        Map<String, Long> reported = new TreeMap<>(localSentAlerts.sentAlerts().open());
+        if (pending.isLeader()) {
+            reported.putAll(shared.open());
+            reported.keySet().removeIf(ReportPeriods::isReportKey);
         }
-        List<AlertLine> wrong = pending.wrong(alert);
-        pacing.saw(wrong, now);
-        List<AlertLine> news = new ArrayList<>(pending.moves(alert, shared.epoch()));
-        wrong.stream()
-                .filter(n -> !told.containsKey(n.key()))
+        List<AlertLine> problems = pending.problemsFor(alert);
+        rateLimiter.observe(problems, now);
+        List<AlertLine> newProblems = new ArrayList<>(pending.siteChanges(alert, shared.epoch()));
+        problems.stream()
+                .filter(n -> !reported.containsKey(n.key()))
                 .sorted(AlertLine.ORDER)
-                .forEach(news::add);
-        List<AlertLine> over = new ArrayList<>();
+                .forEach(newProblems::add);
+        List<AlertLine> resolved = new ArrayList<>();
         List<AlertLine> ended = new ArrayList<>();
-        List<String> still = new ArrayList<>();
-        told.forEach((key, micros) -> {
+        List<String> stillOpen = new ArrayList<>();
+        reported.forEach((key, micros) -> {
             AlertLine notice = AlertLine.ofKey(key);
             if (!pending.covers(alert, notice)) {
                 ended.add(notice); // no longer routed to this alert, which does not mean resolved
-            } else if (pending.isOver(notice, micros) && !pacing.flaps(key)) {
+            } else if (pending.isResolved(notice, micros) && !rateLimiter.isFlapping(key)) {
                 ended.add(notice);
-                over.add(notice);
+                resolved.add(notice);
             } else {
-                still.add(notice.key());
+                stillOpen.add(notice.key());
             }
         });
-        boolean reminds = news.isEmpty() && ended.isEmpty();
+        boolean reminds = newProblems.isEmpty() && ended.isEmpty();
         if (reminds) {
-            news.addAll(pending.lasting(AlertTimes.of(resource), wrong, told));
-            still.removeAll(Set.copyOf(keys(news, _ -> true)));
+            newProblems.addAll(pending.dueReminders(AlertTimes.of(resource), problems, reported));
+            stillOpen.removeAll(Set.copyOf(keys(newProblems, _ -> true)));
         }
-        if (news.isEmpty() && over.isEmpty()) {
-            pacing.rest();
-            note(pending, news, ended, false);
-        } else if (pacing.isDue(alert.gather(), news.stream().anyMatch(AlertLine::isUrgent), now)) {
+        if (newProblems.isEmpty() && resolved.isEmpty()) {
+            rateLimiter.clearPending();
+            recordSent(pending, newProblems, ended, false);
+        } else if (rateLimiter.isDue(
+                alert.gather(), newProblems.stream().anyMatch(AlertLine::isUrgent), now)) {
             AlertMessage message =
                     new AlertMessage(
-                            letterId(pending, news, over),
+                            messageId(pending, newProblems, resolved),
                             pending.cluster(),
-                            pending.self,
+                            pending.nodeId,
                             alert.name(),
-                            mayQuote(news, over)
-                                    ? news
-                                    : news.stream().map(AlertLine::unquoted).toList(),
-                            over,
-                            still,
-                            pending.leads(),
+                            mayQuote(newProblems, resolved)
+                                    ? newProblems
+                                    : newProblems.stream()
+                                            .map(AlertLine::withoutClientText)
+                                            .toList(),
+                            resolved,
+                            stillOpen,
+                            pending.isLeader(),
                             reminds);
             deferred.retry(resource); // so that no alarm arrives after its all-clear
             if (send(resource, message)) {
-                pacing.sent(message, now);
-                note(pending, news, ended, reminds);
+                rateLimiter.recordSent(message, now);
+                recordSent(pending, newProblems, ended, reminds);
             } else {
-                pacing.failed(now);
+                rateLimiter.recordFailure(now);
             }
         }
     }
@@ -162,62 +166,64 @@ final class AlertOutbox {
     private void sendReport(Resource resource, PendingAlerts pending, Duration now) {
         AlertResource alert = AlertResource.of(resource);
         AlertTimes times = AlertTimes.of(resource);
-        SentAlerts book = pending.state.alertBook(id);
-        Optional<String> key = ReportPeriods.unsent(times, book, pending.now());
+        SentAlerts sent = pending.state.alertBook(alertId);
+        Optional<String> key = ReportPeriods.dueKey(times, sent, pending.now());
         if (key.isEmpty()) {
-            reportPacing.rest();
+            reportRateLimiter.clearPending();
             return;
         }
-        if (!reportPacing.isDue(alert.gather(), true, now)) {
+        if (!reportRateLimiter.isDue(alert.gather(), true, now)) {
             return;
         }
-        reportPacing.failed(now); // assume failure until it is sent, since building it may throw
+        reportRateLimiter.recordFailure(
+                now); // assume failure until it is sent, since building it may throw
         AlertTimes.Report every = times.report().orElseThrow();
         ReportMessage message =
                 new ReportMessage(
-                        UUID.nameUUIDFromBytes((id + key.get()).getBytes(StandardCharsets.UTF_8)),
+                        UUID.nameUUIDFromBytes(
+                                (alertId + key.get()).getBytes(StandardCharsets.UTF_8)),
                         pending.cluster(),
-                        pending.self,
+                        pending.nodeId,
                         alert.name(),
                         every,
-                        reports.apply(ReportPeriods.scope(alert, every)));
+                        reportBuilder.apply(ReportPeriods.scope(alert, every)));
         if (send(resource, message)) {
-            reportPacing.mended();
+            reportRateLimiter.resetBackoff();
             // Keep the recorded epoch, because a report does not announce a failover.
-            unnoted =
+            unconfirmedRecords =
                     List.of(
                             new StateCommand.AlertTold(
-                                    id,
-                                    book.messages() + 1,
-                                    book.epoch(),
+                                    alertId,
+                                    sent.messages() + 1,
+                                    sent.epoch(),
                                     List.of(key.get()),
-                                    ReportPeriods.sent(book)));
-            unnoted.forEach(record);
+                                    ReportPeriods.sentKeys(sent)));
+            unconfirmedRecords.forEach(stateWriter);
         }
     }
 
     /** Client-supplied text is allowed only in a message solely about that client's backup, and not after a failed send. */
-    private boolean mayQuote(List<AlertLine> news, List<AlertLine> over) {
-        return failure.isEmpty()
-                && over.isEmpty()
-                && news.size() == 1
-                && news.getFirst().isOfClient()
-                && !news.getFirst().kind().equals(AlertLine.ALARM);
+    private boolean mayQuote(List<AlertLine> newProblems, List<AlertLine> resolved) {
+        return sendFailure.isEmpty()
+                && resolved.isEmpty()
+                && newProblems.size() == 1
+                && newProblems.getFirst().isAboutClient()
+                && !newProblems.getFirst().kind().equals(AlertLine.ALARM);
     }
 
-    private void check(Resource alert) {
-        if (failure.isEmpty() || !alert.equals(tried)) {
-            pacing.mended();
+    private void checkConfig(Resource alert) {
+        if (sendFailure.isEmpty() || !alert.equals(lastCheckedAlert)) {
+            rateLimiter.resetBackoff();
         }
-        if (!alert.equals(tried)) {
-            reportPacing.mended();
+        if (!alert.equals(lastCheckedAlert)) {
+            reportRateLimiter.resetBackoff();
         }
-        tried = alert;
+        lastCheckedAlert = alert;
         try {
             transport.check(alert);
-            lack = Optional.empty();
+            configProblem = Optional.empty();
         } catch (IOException e) {
-            lack = because(alert, String.valueOf(e.getMessage()));
+            configProblem = unsentBecause(alert, String.valueOf(e.getMessage()));
         }
     }
 
@@ -227,36 +233,42 @@ final class AlertOutbox {
      * @return whether at least one recipient received the message
      */
     boolean send(Resource alert, ChannelMessage message) {
-        String name = AlertLine.harmless(alert.name());
+        String name = AlertLine.sanitize(alert.name());
         try {
             AlertTransport.Delivery delivery = transport.send(alert, message);
             delivery.deferred().forEach(recipient -> deferred.add(recipient, message));
-            failure = delivery.refusal().flatMap(why -> because(alert, why));
-            lack = Optional.empty();
+            sendFailure = delivery.refusal().flatMap(why -> unsentBecause(alert, why));
+            configProblem = Optional.empty();
             LOG.info("Alert {} sent: {}", name, message.subject());
             return true;
         } catch (IOException e) {
-            String why = AlertLine.harmless(String.valueOf(e.getMessage()));
-            failure = because(alert, why);
-            lack = Optional.empty();
+            String why = AlertLine.sanitize(String.valueOf(e.getMessage()));
+            sendFailure = unsentBecause(alert, why);
+            configProblem = Optional.empty();
             LOG.warn("Alert {} could not send '{}': {}", name, message.subject(), why);
             return false;
         }
     }
 
-    private static Optional<HostHealthReport.UnsentAlert> because(Resource alert, String why) {
-        return Optional.of(new HostHealthReport.UnsentAlert(alert.name(), AlertLine.harmless(why)));
+    private static Optional<HostHealthReport.UnsentAlert> unsentBecause(
+            Resource alert, String why) {
+        return Optional.of(new HostHealthReport.UnsentAlert(alert.name(), AlertLine.sanitize(why)));
     }
 
-    private UUID letterId(PendingAlerts pending, List<AlertLine> news, List<AlertLine> over) {
-        boolean personal = Stream.concat(news.stream(), over.stream()).anyMatch(AlertLine::isOwn);
+    private UUID messageId(
+            PendingAlerts pending, List<AlertLine> newProblems, List<AlertLine> resolved) {
+        boolean personal =
+                Stream.concat(newProblems.stream(), resolved.stream())
+                        .anyMatch(AlertLine::isNodeLocal);
         List<Object> parts =
                 List.of(
-                        id,
-                        pending.state.alertBook(id).messages(),
-                        personal ? pending.self + " " + own.book().messages() : "",
-                        keys(news, _ -> true),
-                        keys(over, _ -> true));
+                        alertId,
+                        pending.state.alertBook(alertId).messages(),
+                        personal
+                                ? pending.nodeId + " " + localSentAlerts.sentAlerts().messages()
+                                : "",
+                        keys(newProblems, _ -> true),
+                        keys(resolved, _ -> true));
         return UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
     }
 
@@ -265,58 +277,65 @@ final class AlertOutbox {
      *
      * @param isReminder if true, the problems' keys are closed and reopened, which resets their time
      */
-    private void note(
-            PendingAlerts pending, List<AlertLine> news, List<AlertLine> ended, boolean again) {
-        List<AlertLine> all = Stream.concat(news.stream(), ended.stream()).toList();
+    private void recordSent(
+            PendingAlerts pending,
+            List<AlertLine> newProblems,
+            List<AlertLine> ended,
+            boolean isReminder) {
+        List<AlertLine> all = Stream.concat(newProblems.stream(), ended.stream()).toList();
         Epoch epoch = pending.state.epoch();
-        if (all.stream().anyMatch(AlertLine::isOwn)) {
-            entries(
-                            own.book().messages(),
+        if (all.stream().anyMatch(AlertLine::isNodeLocal)) {
+            recordCommands(
+                            localSentAlerts.sentAlerts().messages(),
                             epoch,
-                            keys(news, AlertLine::isOwn),
-                            keys(ended, AlertLine::isOwn),
-                            again)
-                    .forEach(entry -> own.note(entry, pending.nowMicros));
+                            keys(newProblems, AlertLine::isNodeLocal),
+                            keys(ended, AlertLine::isNodeLocal),
+                            isReminder)
+                    .forEach(entry -> localSentAlerts.recordSent(entry, pending.nowMicros));
         }
-        if (all.stream().allMatch(AlertLine::isOwn)) {
+        if (all.stream().allMatch(AlertLine::isNodeLocal)) {
             return;
         }
-        unnoted =
-                entries(
-                        pending.state.alertBook(id).messages(),
+        unconfirmedRecords =
+                recordCommands(
+                        pending.state.alertBook(alertId).messages(),
                         epoch,
-                        keys(news, n -> !n.isOwn() && !n.isEvent()),
-                        keys(ended, n -> !n.isOwn()),
-                        again);
-        unnoted.forEach(record);
+                        keys(newProblems, n -> !n.isNodeLocal() && !n.isEvent()),
+                        keys(ended, n -> !n.isNodeLocal()),
+                        isReminder);
+        unconfirmedRecords.forEach(stateWriter);
     }
 
     /** Builds the commands that record one message. Only the last one increments the message count. */
-    private List<StateCommand.AlertTold> entries(
-            long before, Epoch epoch, List<String> begun, List<String> gone, boolean again) {
+    private List<StateCommand.AlertTold> recordCommands(
+            long before, Epoch epoch, List<String> begun, List<String> gone, boolean isReminder) {
         List<StateCommand.AlertTold> entries = new ArrayList<>();
-        int last = Math.max(begun.size(), gone.size()) / KEYS_OF_ENTRY;
+        int last = Math.max(begun.size(), gone.size()) / MAX_KEYS_PER_COMMAND;
         for (int i = 0; i <= last; i++) {
-            if (again) {
+            if (isReminder) {
                 entries.add(
-                        new StateCommand.AlertTold(id, before, epoch, List.of(), part(begun, i)));
+                        new StateCommand.AlertTold(
+                                alertId, before, epoch, List.of(), batch(begun, i)));
             }
             entries.add(
                     new StateCommand.AlertTold(
-                            id,
+                            alertId,
                             i == last ? before + 1 : before,
                             epoch,
-                            part(begun, i),
-                            part(gone, i)));
+                            batch(begun, i),
+                            batch(gone, i)));
         }
         return entries;
     }
 
-    private static List<String> part(List<String> keys, long number) {
-        return keys.stream().skip(number * KEYS_OF_ENTRY).limit(KEYS_OF_ENTRY).toList();
+    private static List<String> batch(List<String> keys, long number) {
+        return keys.stream()
+                .skip(number * MAX_KEYS_PER_COMMAND)
+                .limit(MAX_KEYS_PER_COMMAND)
+                .toList();
     }
 
-    private static List<String> keys(List<AlertLine> notices, Predicate<AlertLine> which) {
-        return notices.stream().filter(which).map(AlertLine::key).toList();
+    private static List<String> keys(List<AlertLine> notices, Predicate<AlertLine> filter) {
+        return notices.stream().filter(filter).map(AlertLine::key).toList();
     }
 }

@@ -11,71 +11,74 @@ import org.jspecify.annotations.Nullable;
 /** Limits how often one alert sends. Pure: times are given, as spans since any fixed moment. Not thread-safe. */
 final class AlertRateLimiter {
     /** After a burst of {@link #BURST} messages, one is allowed per interval. Urgent messages are exempt. */
-    static final Duration EVERY = Duration.ofMinutes(10);
+    static final Duration REFILL_INTERVAL = Duration.ofMinutes(10);
 
     static final int BURST = 6;
 
     /** A problem that recurs within this time of being resolved must stay away this long to be reported as resolved again. */
-    static final Duration FLAPS = Duration.ofHours(2);
+    static final Duration FLAP_WINDOW = Duration.ofHours(2);
 
-    private static final int MOST_DOUBLINGS = 5;
+    private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
     /** By key, when a problem was reported as resolved, or when it was last seen since. */
-    private final Map<String, Duration> restless = new HashMap<>();
+    private final Map<String, Duration> recentlyResolved = new HashMap<>();
 
-    private @Nullable Duration waitsSince;
+    private @Nullable Duration pendingSince;
     private long nowNanos;
-    private final Bucket messages = TokenBucketFactory.full(BURST, EVERY, () -> nowNanos);
+    private final Bucket tokenBucket =
+            TokenBucketFactory.full(BURST, REFILL_INTERVAL, () -> nowNanos);
     private Duration retryAt = Duration.ZERO;
     private int failures;
-    private final Duration firstRetry;
+    private final Duration initialRetryDelay;
 
-    AlertRateLimiter(Duration firstRetry) {
-        this.firstRetry = firstRetry;
+    AlertRateLimiter(Duration initialRetryDelay) {
+        this.initialRetryDelay = initialRetryDelay;
     }
 
     /** Updates flap detection with the current problems. */
-    void saw(List<AlertLine> wrong, Duration now) {
-        restless.values().removeIf(at -> now.minus(at).compareTo(FLAPS) >= 0);
-        wrong.forEach(notice -> restless.replace(notice.key(), now));
+    void observe(List<AlertLine> problems, Duration now) {
+        recentlyResolved.values().removeIf(at -> now.minus(at).compareTo(FLAP_WINDOW) >= 0);
+        problems.forEach(notice -> recentlyResolved.replace(notice.key(), now));
     }
 
-    boolean flaps(String key) {
-        return restless.containsKey(key);
+    boolean isFlapping(String key) {
+        return recentlyResolved.containsKey(key);
     }
 
     /** Resets the gathering delay, because there is nothing to send. */
-    void rest() {
-        waitsSince = null;
+    void clearPending() {
+        pendingSince = null;
     }
 
     /** Whether a pending message may be sent now. The first call starts the gathering delay. */
-    boolean isDue(Duration gather, boolean urgent, Duration now) {
+    boolean isDue(Duration gatherDelay, boolean urgent, Duration now) {
         nowNanos = now.toNanos();
-        if (waitsSince == null) {
-            waitsSince = now;
+        if (pendingSince == null) {
+            pendingSince = now;
         }
-        return now.minus(waitsSince).compareTo(gather) >= 0
+        return now.minus(pendingSince).compareTo(gatherDelay) >= 0
                 && now.compareTo(retryAt) >= 0
-                && (urgent || messages.getAvailableTokens() > 0);
+                && (urgent || tokenBucket.getAvailableTokens() > 0);
     }
 
-    void sent(AlertMessage message, Duration now) {
+    void recordSent(AlertMessage message, Duration now) {
         // Cluster problems are reported each time: no client causes them, and the second may be
         // the real one.
-        message.over().stream().filter(n -> !n.isUrgent()).forEach(n -> restless.put(n.key(), now));
+        message.resolved().stream()
+                .filter(n -> !n.isUrgent())
+                .forEach(n -> recentlyResolved.put(n.key(), now));
         nowNanos = now.toNanos();
-        messages.tryConsumeAsMuchAsPossible(1);
-        waitsSince = null;
-        mended();
+        tokenBucket.tryConsumeAsMuchAsPossible(1);
+        pendingSince = null;
+        resetBackoff();
     }
 
-    void failed(Duration now) {
-        retryAt = now.plus(firstRetry.multipliedBy(1L << failures));
-        failures = Math.min(failures + 1, MOST_DOUBLINGS);
+    void recordFailure(Duration now) {
+        retryAt = now.plus(initialRetryDelay.multipliedBy(1L << failures));
+        failures = Math.min(failures + 1, MAX_BACKOFF_DOUBLINGS);
     }
 
-    void mended() {
+    void resetBackoff() {
         failures = 0;
         retryAt = Duration.ZERO;
     }

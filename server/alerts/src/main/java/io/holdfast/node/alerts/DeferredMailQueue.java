@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  */
 final class DeferredMailQueue {
     private static final Logger LOG = LoggerFactory.getLogger(DeferredMailQueue.class);
-    private static final Duration INTERVAL = Duration.ofMinutes(5);
+    private static final Duration RETRY_INTERVAL = Duration.ofMinutes(5);
     private static final int MAX_PER_RECIPIENT = 50;
 
-    private record Pending(String recipient, ChannelMessage letter) {}
+    private record Pending(String recipient, ChannelMessage message) {}
 
     private final AlertTransport transport;
     private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
@@ -35,18 +35,18 @@ final class DeferredMailQueue {
         this.transport = transport;
     }
 
-    void add(String recipient, ChannelMessage letter) {
+    void add(String recipient, ChannelMessage message) {
         List<Pending> earlier =
                 queue.stream().filter(p -> p.recipient().equals(recipient)).toList();
         if (earlier.size() >= MAX_PER_RECIPIENT) {
             queue.remove(earlier.getFirst());
             LOG.warn(
                     "Alert {} gives up sending '{}' to {}",
-                    letter.alert(),
-                    earlier.getFirst().letter().subject(),
+                    message.alert(),
+                    earlier.getFirst().message().subject(),
                     recipient);
         }
-        queue.add(new Pending(recipient, letter));
+        queue.add(new Pending(recipient, message));
     }
 
     /** Returns the problem to show in {@code status} while any message is queued. */
@@ -58,15 +58,15 @@ final class DeferredMailQueue {
                         .distinct()
                         .collect(Collectors.joining(", "));
         String why =
-                AlertLine.harmless("the mail server defers " + recipients + "; it is tried again");
+                AlertLine.sanitize("the mail server defers " + recipients + "; it is tried again");
         return waiting.stream()
                 .findFirst()
-                .map(first -> new HostHealthReport.UnsentAlert(first.letter().alert(), why));
+                .map(first -> new HostHealthReport.UnsentAlert(first.message().alert(), why));
     }
 
     void retryIfDue(Resource alert, Duration now) {
         if (!queue.isEmpty() && now.compareTo(retryAt) >= 0) {
-            retryAt = now.plus(INTERVAL);
+            retryAt = now.plus(RETRY_INTERVAL);
             retry(alert);
         }
     }
@@ -87,15 +87,15 @@ final class DeferredMailQueue {
                                 ResourceView.of(alert, 0)
                                         .with("to", pending.recipient())
                                         .toResource(),
-                                pending.letter());
+                                pending.message());
                 queue.remove(pending);
             } catch (IOException e) {
                 failed.add(pending.recipient());
                 LOG.warn(
                         "Alert {} has not reached {} yet: {}",
-                        pending.letter().alert(),
+                        pending.message().alert(),
                         pending.recipient(),
-                        AlertLine.harmless(String.valueOf(e.getMessage())));
+                        AlertLine.sanitize(String.valueOf(e.getMessage())));
             }
         }
     }

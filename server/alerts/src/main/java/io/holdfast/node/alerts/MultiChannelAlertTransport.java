@@ -48,26 +48,26 @@ import org.slf4j.LoggerFactory;
 
 /** The {@link AlertTransport} for mail, webhooks and programs. Keeps no connection or thread between messages. */
 final class MultiChannelAlertTransport implements AlertTransport {
-    static final Duration LIMIT = Duration.ofSeconds(30);
+    static final Duration SEND_TIMEOUT = Duration.ofSeconds(30);
 
     /** File in the node's data folder with CAs to trust for alerts, in addition to Java's and the system's. */
-    static final String TRUSTED = "alert-ca.pem";
+    static final String TRUSTED_CA_FILE = "alert-ca.pem";
 
-    private static final List<String> OF_SYSTEM =
+    private static final List<String> SYSTEM_CA_BUNDLES =
             List.of("/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt");
 
-    private final String self;
-    private final Path trusted;
+    private final String nodeId;
+    private final Path trustedCaFile;
     private final PrivateKey key;
-    private final Duration limit;
+    private final Duration timeout;
     private final HookRunner hooks;
 
-    MultiChannelAlertTransport(String self, Path data, PrivateKey key, Duration limit) {
-        this.self = self;
-        this.trusted = data.resolve(TRUSTED);
+    MultiChannelAlertTransport(String nodeId, Path dataFolder, PrivateKey key, Duration timeout) {
+        this.nodeId = nodeId;
+        this.trustedCaFile = dataFolder.resolve(TRUSTED_CA_FILE);
         this.key = key;
-        this.limit = limit;
-        this.hooks = new HookRunner(data.resolve("hooks"), "node", "alert");
+        this.timeout = timeout;
+        this.hooks = new HookRunner(dataFolder.resolve("hooks"), "node", "alert");
     }
 
     @Override
@@ -83,7 +83,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         if (!AlertResource.of(alert).needsSecret()) {
             return "";
         }
-        return AlertSecretCipher.open(alert, self, key)
+        return AlertSecretCipher.open(alert, nodeId, key)
                 .orElseThrow(() ->
                         new IOException(
                                 "its password or URL was not encrypted for this node. Set it: "
@@ -91,36 +91,36 @@ final class MultiChannelAlertTransport implements AlertTransport {
     }
 
     @Override
-    public Delivery send(Resource resource, ChannelMessage letter) throws IOException {
+    public Delivery send(Resource resource, ChannelMessage message) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String secret = secret(resource);
         return switch (alert.via()) {
             case MAIL -> {
                 AlertResource.Mail mail = alert.mail().orElseThrow();
-                yield mail("mail server " + mail.smtp(), mail, secret, letter);
+                yield sendMail("mail server " + mail.smtp(), mail, secret, message);
             }
-            case WEBHOOK -> post(secret, letter.id(), letter.json());
-            case SLACK -> post(secret, letter.id(), letter.slack());
-            case TEAMS -> post(secret, letter.id(), letter.teams());
+            case WEBHOOK -> post(secret, message.id(), message.json());
+            case SLACK -> post(secret, message.id(), message.toSlack());
+            case TEAMS -> post(secret, message.id(), message.toTeams());
             case PROGRAM -> {
                 hooks.run(
                         alert.program().orElseThrow(),
-                        limit,
+                        timeout,
                         Map.of(
                                 "HOLDFAST_SEVERITY",
-                                letter.severity(),
+                                message.severity(),
                                 "HOLDFAST_SUBJECT",
-                                letter.subject(),
+                                message.subject(),
                                 "HOLDFAST_TEXT",
-                                letter.text()),
-                        (letter.json().print() + "\n").getBytes(StandardCharsets.UTF_8));
+                                message.text()),
+                        (message.json().print() + "\n").getBytes(StandardCharsets.UTF_8));
                 yield Delivery.COMPLETE;
             }
         };
     }
 
     /** Sends to an address chosen by a data owner. The address is checked again here, so that no caller can skip the check. */
-    void deliver(Resource resource, String to, OwnerMessage letter) throws IOException {
+    void sendToOwner(Resource resource, String to, OwnerMessage message) throws IOException {
         AlertResource alert = AlertResource.of(resource);
         String place =
                 alert.allowing(to)
@@ -130,35 +130,35 @@ final class MultiChannelAlertTransport implements AlertTransport {
             var _ =
                     post(
                             to,
-                            letter.id(),
+                            message.id(),
                             switch (alert.via()) {
-                                case SLACK -> letter.slack();
-                                case TEAMS -> letter.teams();
-                                case MAIL, WEBHOOK, PROGRAM -> letter.json();
+                                case SLACK -> message.toSlack();
+                                case TEAMS -> message.toTeams();
+                                case MAIL, WEBHOOK, PROGRAM -> message.json();
                             });
             return;
         }
         var _ =
-                mail(
+                sendMail(
                         "the mail server",
                         alert.mail().orElseThrow().onlyTo(to),
                         secret(resource),
-                        letter);
+                        message);
     }
 
-    private Delivery mail(
-            String server, AlertResource.Mail mail, String secret, OutgoingMessage letter)
+    private Delivery sendMail(
+            String server, AlertResource.Mail mail, String secret, OutgoingMessage message)
             throws IOException {
         String password =
                 mail.oauth().isEmpty()
                         ? secret
-                        : inTime(
+                        : withTimeout(
                                 "the OAuth token endpoint",
                                 secret,
                                 () ->
                                         OAuthTokenClient.fetch(
                                                 mail.oauth().orElseThrow(), secret, tls()));
-        return inTime(server, password, () -> SmtpSender.send(mail, password, tls(), letter));
+        return withTimeout(server, password, () -> SmtpSender.send(mail, password, tls(), message));
     }
 
     /** Reads only the response status and follows no redirects, since a body or redirect could leak the secret URL. */
@@ -169,7 +169,7 @@ final class MultiChannelAlertTransport implements AlertTransport {
         } catch (FormatException e) {
             throw new IOException(e.getMessage(), e);
         }
-        return inTime(
+        return withTimeout(
                 "webhook at " + hook,
                 secret,
                 () -> {
@@ -201,29 +201,34 @@ final class MultiChannelAlertTransport implements AlertTransport {
     }
 
     /** Runs a send with the timeout. Drops the exception's cause, because a library's message may contain the secret. */
-    private <T> T inTime(String who, String secret, Callable<T> sending) throws IOException {
+    private <T> T withTimeout(String target, String secret, Callable<T> sending)
+            throws IOException {
         FutureTask<T> task = new FutureTask<>(sending);
         Thread.ofVirtual().name("alert-post").start(task);
         try {
-            return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             throw new IOException(
-                    who
+                    target
                             + " did not accept it within "
-                            + limit.toSeconds()
+                            + timeout.toSeconds()
                             + " s; it may or may not arrive");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("the node is stopping");
         } catch (ExecutionException e) {
             throw new IOException(
-                    who + ": " + (secret.isEmpty() ? why(e) : why(e).replace(secret, "...")));
+                    target
+                            + ": "
+                            + (secret.isEmpty()
+                                    ? describeFailure(e)
+                                    : describeFailure(e).replace(secret, "...")));
         } finally {
             task.cancel(true); // an interrupt closes the socket of a virtual thread
         }
     }
 
-    private String why(ExecutionException failure) {
+    private String describeFailure(ExecutionException failure) {
         List<Throwable> causes =
                 Stream.<Throwable>iterate(failure, Objects::nonNull, Throwable::getCause)
                         .limit(20)
@@ -239,10 +244,13 @@ final class MultiChannelAlertTransport implements AlertTransport {
             return "its answer is not valid HTTP"; // not quoted, since it may echo the request
         }
         Throwable last = causes.getLast();
-        String said = ErrorText.of(last).strip();
+        String text = ErrorText.of(last).strip();
         return has.test(CertificateException.class)
-                ? "its certificate is not accepted (" + said + "). Add a private CA to " + trusted
-                : said;
+                ? "its certificate is not accepted ("
+                        + text
+                        + "). Add a private CA to "
+                        + trustedCaFile
+                : text;
     }
 
     /** Reloads the trusted CAs for each message, so that a new certificate needs no restart. */
@@ -254,7 +262,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
                         List.of(
                                 ((X509TrustManager) trust.getTrustManagers()[0])
                                         .getAcceptedIssuers()));
-        for (Path file : OF_SYSTEM.stream().map(Path::of).filter(Files::isReadable).toList()) {
+        for (Path file :
+                SYSTEM_CA_BUNDLES.stream().map(Path::of).filter(Files::isReadable).toList()) {
             try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
                 roots.addAll(CertificateFactory.getInstance("X.509").generateCertificates(in));
             } catch (CertificateException e) {
@@ -262,8 +271,8 @@ final class MultiChannelAlertTransport implements AlertTransport {
                         .warn("Alerts ignore {}: {}", file, e.getMessage());
             }
         }
-        if (Files.exists(trusted)) {
-            roots.addAll(Pem.readCertificates(trusted));
+        if (Files.exists(trustedCaFile)) {
+            roots.addAll(Pem.readCertificates(trustedCaFile));
         }
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);

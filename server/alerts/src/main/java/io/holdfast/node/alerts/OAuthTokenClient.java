@@ -16,7 +16,7 @@ import javax.net.ssl.SSLContext;
 
 /** Gets access tokens with the client credentials grant (RFC 6749, 4.4). Alerts are rare, so none is cached. */
 final class OAuthTokenClient {
-    private static final int MAX_BYTES = 64 << 10;
+    private static final int MAX_RESPONSE_BYTES = 64 << 10;
 
     /** The error codes of RFC 6749 and of Entra ID. The rest of an answer may repeat the secret. */
     private static final Pattern ERROR_CODE =
@@ -48,7 +48,7 @@ final class OAuthTokenClient {
                     client.send(
                             request,
                             HttpResponse.BodyHandlers.limiting(
-                                    HttpResponse.BodyHandlers.ofString(), MAX_BYTES));
+                                    HttpResponse.BodyHandlers.ofString(), MAX_RESPONSE_BYTES));
             if (answer.statusCode() != 200) {
                 String codes =
                         ERROR_CODE

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 /** A message in the forms that {@link MultiChannelAlertTransport} sends. None is read as markup. */
 interface OutgoingMessage {
     /** Slack takes 3,000 characters in a block, and 50 blocks. */
-    int LINES_OF_BLOCK = 2;
+    int LINES_PER_BLOCK = 2;
 
     /** Returns an id that stays the same when the same content is resent. */
     UUID id();
@@ -27,15 +27,16 @@ interface OutgoingMessage {
     }
 
     /** Returns the Slack payload, as plain-text blocks. */
-    default Json slack() {
+    default Json toSlack() {
         List<Json.Obj> blocks =
-                titled().gather(Gatherers.windowFixed(LINES_OF_BLOCK))
+                subjectAndLines()
+                        .gather(Gatherers.windowFixed(LINES_PER_BLOCK))
                         .map(some ->
-                                typed("plain_text")
+                                objectOfType("plain_text")
                                         .put("text", String.join("\n", some))
                                         .put("emoji", false)
                                         .build())
-                        .map(text -> typed("section").put("text", text).build())
+                        .map(text -> objectOfType("section").put("text", text).build())
                         .toList();
         return Json.object()
                 .put("text", subject())
@@ -46,29 +47,33 @@ interface OutgoingMessage {
     }
 
     /** Returns the Teams payload: an Adaptive Card of text runs, which unlike text blocks are not parsed as Markdown. */
-    default Json teams() {
+    default Json toTeams() {
         List<Json.Obj> body =
-                titled().map(line -> typed("TextRun").put("text", line).build())
+                subjectAndLines()
+                        .map(line -> objectOfType("TextRun").put("text", line).build())
                         .map(run ->
-                                typed("RichTextBlock")
+                                objectOfType("RichTextBlock")
                                         .put("inlines", Json.array(List.of(run)))
                                         .build())
                         .toList();
         Json card =
-                typed("AdaptiveCard").put("version", "1.2").put("body", Json.array(body)).build();
+                objectOfType("AdaptiveCard")
+                        .put("version", "1.2")
+                        .put("body", Json.array(body))
+                        .build();
         Json attachment =
                 Json.object()
                         .put("contentType", "application/vnd.microsoft.card.adaptive")
                         .put("content", card)
                         .build();
-        return typed("message").put("attachments", Json.array(List.of(attachment))).build();
+        return objectOfType("message").put("attachments", Json.array(List.of(attachment))).build();
     }
 
-    private Stream<String> titled() {
+    private Stream<String> subjectAndLines() {
         return Stream.concat(Stream.of(subject()), lines().stream());
     }
 
-    private static Json.Builder typed(String type) {
+    private static Json.Builder objectOfType(String type) {
         return Json.object().put("type", type);
     }
 }

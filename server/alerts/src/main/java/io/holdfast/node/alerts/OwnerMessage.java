@@ -17,7 +17,7 @@ import java.util.UUID;
  */
 public record OwnerMessage(UUID id, String cluster, String person, String portal, List<Line> news)
         implements OutgoingMessage {
-    private static final int MOST_LINES = 30;
+    private static final int MAX_LINES = 30;
 
     /**
      * One notification in the message.
@@ -29,19 +29,19 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
 
     /** Sanitizes the cluster name and the lines. */
     public OwnerMessage {
-        cluster = AlertLine.harmless(cluster);
+        cluster = AlertLine.sanitize(cluster);
         news =
                 news.stream()
                         .map(line ->
-                                new Line(line.kind(), AlertLine.harmless(line.text()), line.page()))
+                                new Line(line.kind(), AlertLine.sanitize(line.text()), line.page()))
                         .toList();
     }
 
     /** Returns the lines that fit. Successful jobs are dropped first. */
-    private List<Line> shown() {
+    private List<Line> visibleLines() {
         return news.stream()
                 .sorted(Comparator.comparing(line -> line.kind().equals("done")))
-                .limit(MOST_LINES)
+                .limit(MAX_LINES)
                 .toList();
     }
 
@@ -50,16 +50,16 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
         return "[Backups at "
                 + cluster
                 + "] "
-                + LogSanitizer.of(shown().getFirst().text(), 120)
+                + LogSanitizer.of(visibleLines().getFirst().text(), 120)
                 + (news.size() > 1 ? " And " + (news.size() - 1) + " more" : "");
     }
 
     @Override
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        shown().forEach(line -> lines.add(line.text() + " " + portal + line.page()));
-        if (news.size() > MOST_LINES) {
-            lines.add("And " + (news.size() - MOST_LINES) + " more: " + portal + "/");
+        visibleLines().forEach(line -> lines.add(line.text() + " " + portal + line.page()));
+        if (news.size() > MAX_LINES) {
+            lines.add("And " + (news.size() - MAX_LINES) + " more: " + portal + "/");
         }
         lines.add("Sent to " + person + ". To change that: " + portal + "/settings");
         return lines;
@@ -76,7 +76,7 @@ public record OwnerMessage(UUID id, String cluster, String person, String portal
                 .put(
                         "news",
                         Json.array(
-                                shown().stream()
+                                visibleLines().stream()
                                         .map(line ->
                                                 Json.strings(
                                                         Map.of(

@@ -14,15 +14,16 @@ public interface OwnerMessageSender {
      * @throws IOException if sending fails or the alert does not allow the address; the text is user-facing and contains no
      *     secret
      */
-    void send(Resource alert, String to, OwnerMessage letter) throws IOException;
+    void send(Resource alert, String to, OwnerMessage message) throws IOException;
 
     /**
      * Creates a node's sender.
      *
      * @param key the private key of the node's certificate
      */
-    static OwnerMessageSender of(String self, Path data, PrivateKey key) {
-        return new MultiChannelAlertTransport(self, data, key, MultiChannelAlertTransport.LIMIT)
-                ::deliver;
+    static OwnerMessageSender of(String nodeId, Path dataFolder, PrivateKey key) {
+        return new MultiChannelAlertTransport(
+                        nodeId, dataFolder, key, MultiChannelAlertTransport.SEND_TIMEOUT)
+                ::sendToOwner;
     }
 }

@@ -32,59 +32,60 @@ import java.util.stream.Collectors;
 final class PendingAlerts {
 
     /** The time a new leader needs to query all nodes, stores and catalogs. */
-    static final Duration LEARNS = Duration.ofMinutes(2);
+    static final Duration LEADER_WARM_UP = Duration.ofMinutes(2);
 
     /** Each of these problems masks any other problem with the client's backups. */
-    private static final List<String> UNBACKED =
+    private static final List<String> NO_BACKUP_KINDS =
             List.of("failed-backup", "missed-backup", "suspended");
 
-    private static final Set<String> BACKED_BADLY =
+    private static final Set<String> BAD_BACKUP_KINDS =
             Set.of("incomplete-backup", "empty-backup", "warned-backup");
-    private static final Set<String> WHY_NO_LEADER = Set.of("active-silent", "waits");
+    private static final Set<String> NO_LEADER_CAUSES = Set.of("active-silent", "waits");
 
-    final String self;
+    final String nodeId;
     final ClusterState state;
     final long nowMicros;
     private final HealthSnapshot snapshot;
-    private final Duration lasted;
-    private final Map<String, AlertLine> notices = new HashMap<>();
+    private final Duration leaderStableFor;
+    private final Map<String, AlertLine> problemsByKey = new HashMap<>();
 
-    private final Map<String, StateQueries.Client> clients = new HashMap<>();
+    private final Map<String, StateQueries.Client> clientsBySubject = new HashMap<>();
 
-    private final Set<UUID> running;
+    private final Set<UUID> clientsWithOpenJobs;
 
     /** @param leaderStableFor how long {@link HealthSnapshot#leader} has been unchanged */
-    PendingAlerts(String self, HealthSnapshot snapshot, Duration lasted, Timing timing) {
+    PendingAlerts(String nodeId, HealthSnapshot snapshot, Duration leaderStableFor, Timing timing) {
         Instant now = timing.clock().instant();
-        this.self = self;
+        this.nodeId = nodeId;
         this.snapshot = snapshot;
         this.state = snapshot.state();
-        this.lasted = lasted;
+        this.leaderStableFor = leaderStableFor;
         this.nowMicros = ChronoUnit.MICROS.between(Instant.EPOCH, now);
-        this.running =
+        this.clientsWithOpenJobs =
                 state.openJobs().stream()
                         .filter(job -> !job.isLog())
                         .map(JobRecord::client)
                         .collect(Collectors.toSet());
-        StateQueries record = StateQueries.in(state);
-        for (StateQueries.Client client : record.clients()) {
-            clients.put(AlertLine.harmless(AlertLine.CLIENT + client.view().name()), client);
-            clients.put("agent/" + client.id(), client);
+        StateQueries queries = StateQueries.of(state);
+        for (StateQueries.Client client : queries.clients()) {
+            clientsBySubject.put(
+                    AlertLine.sanitize(AlertLine.CLIENT_PREFIX + client.view().name()), client);
+            clientsBySubject.put("agent/" + client.id(), client);
         }
         snapshot.needs().forEach(this::add);
-        if (leads()) {
+        if (isLeader()) {
             // Skip a job's warning if another problem already points to that job.
             Set<String> explained =
                     snapshot.needs().stream().map(Need::next).collect(Collectors.toSet());
-            BackupFreshness.warned(record, now).stream()
+            BackupFreshness.backupWarnings(queries, now).stream()
                     .filter(n -> !explained.contains(n.next()))
                     .forEach(this::add);
         }
         if (snapshot.leader() == HealthSnapshot.Leader.NONE
-                && lasted.compareTo(timing.of(Timing.Wait.NO_LEADER_ALERT)) >= 0) {
+                && leaderStableFor.compareTo(timing.durationOf(Timing.Wait.NO_LEADER_ALERT)) >= 0) {
             Optional<Need> why =
                     snapshot.needs().stream()
-                            .filter(n -> WHY_NO_LEADER.contains(n.kind()))
+                            .filter(n -> NO_LEADER_CAUSES.contains(n.kind()))
                             .findFirst();
             add(
                     new Need(
@@ -93,7 +94,7 @@ final class PendingAlerts {
                             why.map(Need::what)
                                     .orElse(
                                             "Node "
-                                                    + self
+                                                    + nodeId
                                                     + " finds no leader at the active site: backups may have stopped"),
                             why.map(Need::next).orElse("holdfast status")));
         }
@@ -101,13 +102,13 @@ final class PendingAlerts {
 
     private void add(Need need) {
         AlertLine notice = AlertLine.of(need);
-        if (leads() || notice.isOwn()) {
-            notices.putIfAbsent(notice.key(), notice);
+        if (isLeader() || notice.isNodeLocal()) {
+            problemsByKey.putIfAbsent(notice.key(), notice);
         }
     }
 
     /** Whether this node reports for the whole cluster. False during a switchover, when it could not record what it sent. */
-    boolean leads() {
+    boolean isLeader() {
         return snapshot.leader() == HealthSnapshot.Leader.SELF && state.draining().isEmpty();
     }
 
@@ -120,14 +121,14 @@ final class PendingAlerts {
     }
 
     /** Returns the current problems that this node should report through the alert. */
-    List<AlertLine> wrong(AlertResource alert) {
-        String itself = AlertLine.harmless("alert " + alert.name() + " at node " + self);
+    List<AlertLine> problemsFor(AlertResource alert) {
+        String itself = AlertLine.sanitize("alert " + alert.name() + " at node " + nodeId);
         boolean anotherWatches =
                 snapshot.peers().entrySet().stream()
                         .anyMatch(p ->
-                                p.getKey().compareTo(self) < 0
+                                p.getKey().compareTo(nodeId) < 0
                                         && !p.getValue().contains(alert.name()));
-        return notices.values().stream()
+        return problemsByKey.values().stream()
                 .filter(n -> covers(alert, n) && !n.subject().equals(itself))
                 .filter(n -> !(anotherWatches && n.kind().equals(AlertLine.NO_LEADER)))
                 .toList();
@@ -138,13 +139,14 @@ final class PendingAlerts {
      *
      * @param reportedAt when each was last reported, by key
      */
-    List<AlertLine> lasting(AlertTimes times, List<AlertLine> wrong, Map<String, Long> told) {
+    List<AlertLine> dueReminders(
+            AlertTimes times, List<AlertLine> problems, Map<String, Long> reportedAt) {
         // An alarm is an event: it does not last.
         List<AlertLine> open =
-                wrong.stream().filter(n -> !n.kind().equals(AlertLine.ALARM)).toList();
+                problems.stream().filter(n -> !n.kind().equals(AlertLine.ALARM)).toList();
         long oldest =
                 open.stream()
-                        .mapToLong(n -> told.getOrDefault(n.key(), nowMicros))
+                        .mapToLong(n -> reportedAt.getOrDefault(n.key(), nowMicros))
                         .min()
                         .orElse(nowMicros);
         Duration age = Duration.of(nowMicros - oldest, ChronoUnit.MICROS);
@@ -154,13 +156,13 @@ final class PendingAlerts {
     }
 
     /** Returns the failovers and switchovers after the given epoch. */
-    List<AlertLine> moves(AlertResource alert, Epoch known) {
+    List<AlertLine> siteChanges(AlertResource alert, Epoch known) {
         List<AlertLine> moves = new ArrayList<>();
         Site before = known.site();
         for (EpochRecord record : state.epochs()) {
             StateCommand.EpochChange change = record.change();
             Site site = change.epoch().site();
-            if (leads() && site != before && change.epoch().compareTo(known) > 0) {
+            if (isLeader() && site != before && change.epoch().compareTo(known) > 0) {
                 boolean lost = change.kind().losesASite();
                 moves.add(
                         new AlertLine(
@@ -184,7 +186,8 @@ final class PendingAlerts {
     /** Whether the problem passes the alert's severity, owner and group filters. */
     boolean covers(AlertResource alert, AlertLine notice) {
         Optional<ClientResource> client =
-                Optional.ofNullable(clients.get(notice.subject())).map(StateQueries.Client::view);
+                Optional.ofNullable(clientsBySubject.get(notice.subject()))
+                        .map(StateQueries.Client::view);
         return notice.severity().compareTo(alert.severity()) <= 0
                 && (alert.owner().isEmpty()
                         || alert.owner().equals(client.map(ClientResource::owner)))
@@ -193,28 +196,30 @@ final class PendingAlerts {
     }
 
     /** Whether a reported problem is known to be resolved. One that merely cannot be observed now is not. */
-    boolean isOver(AlertLine told, long toldMicros) {
-        if (notices.containsKey(told.key())) {
+    boolean isResolved(AlertLine reported, long reportedMicros) {
+        if (problemsByKey.containsKey(reported.key())) {
             return false;
         }
-        if (UNBACKED.contains(told.kind()) || BACKED_BADLY.contains(told.kind())) {
-            StateQueries.Client client = clients.get(told.subject());
+        if (NO_BACKUP_KINDS.contains(reported.kind())
+                || BAD_BACKUP_KINDS.contains(reported.kind())) {
+            StateQueries.Client client = clientsBySubject.get(reported.subject());
             boolean tries =
                     client != null
-                            && running.contains(client.id())
-                            && state.backedMicros(client.id()).orElse(0L) < toldMicros;
+                            && clientsWithOpenJobs.contains(client.id())
+                            && state.backedMicros(client.id()).orElse(0L) < reportedMicros;
             return !tries
-                    && UNBACKED.stream()
-                            .noneMatch(kind -> notices.containsKey(kind + ": " + told.subject()));
+                    && NO_BACKUP_KINDS.stream()
+                            .noneMatch(kind ->
+                                    problemsByKey.containsKey(kind + ": " + reported.subject()));
         }
-        boolean learnt = lasted.compareTo(LEARNS) >= 0;
+        boolean learnt = leaderStableFor.compareTo(LEADER_WARM_UP) >= 0;
         boolean answers =
                 snapshot.silent().stream()
-                        .noneMatch(node -> told.subject().endsWith("node " + node));
-        return switch (told.kind()) {
+                        .noneMatch(node -> reported.subject().endsWith("node " + node));
+        return switch (reported.kind()) {
             case AlertLine.NO_LEADER -> snapshot.leader() != HealthSnapshot.Leader.NONE;
             // Alarms are lost on restart, so their absence proves nothing.
-            case AlertLine.ALARM -> nowMicros - toldMicros > TimeUnit.DAYS.toMicros(1);
+            case AlertLine.ALARM -> nowMicros - reportedMicros > TimeUnit.DAYS.toMicros(1);
             case "not-shipped", "rpo" ->
                     state.repl().mode() == ReplicationStatus.Mode.SYNC || state.hasOneSite();
             case "no-answer" -> answers;

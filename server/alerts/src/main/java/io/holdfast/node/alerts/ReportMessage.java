@@ -18,17 +18,17 @@ record ReportMessage(
         String cluster,
         String node,
         String alert,
-        AlertTimes.Report every,
+        AlertTimes.Report frequency,
         AdminReport report)
         implements ChannelMessage {
-    private static final int MOST_CLIENTS = 40;
+    private static final int MAX_CLIENTS = 40;
 
     /** Keeps the message, including its subject and last line, within Slack's 50 blocks. */
-    private static final int MOST_LINES = 90;
+    private static final int MAX_LINES = 90;
 
     ReportMessage {
-        cluster = AlertLine.harmless(cluster);
-        alert = AlertLine.harmless(alert);
+        cluster = AlertLine.sanitize(cluster);
+        alert = AlertLine.sanitize(alert);
     }
 
     @Override
@@ -41,16 +41,16 @@ record ReportMessage(
         return "[Holdfast %s] %s report: %s"
                 .formatted(
                         cluster,
-                        every == AlertTimes.Report.DAILY ? "Daily" : "Weekly",
+                        frequency == AlertTimes.Report.DAILY ? "Daily" : "Weekly",
                         AdminReportText.headline(report));
     }
 
     @Override
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
-        AdminReportText.lines(report, MOST_CLIENTS).stream()
-                .limit(MOST_LINES)
-                .forEach(line -> lines.add(AlertLine.harmless(line)));
+        AdminReportText.lines(report, MAX_CLIENTS).stream()
+                .limit(MAX_LINES)
+                .forEach(line -> lines.add(AlertLine.sanitize(line)));
         lines.add("Sent by node " + node + " for alert " + alert + ".");
         return lines;
     }

@@ -14,43 +14,43 @@ import java.util.Optional;
  * report: 2026-12-28}, so that every later leader of either site knows it. Pure.
  */
 final class ReportPeriods {
-    private static final String PREFIX = "report: ";
+    private static final String KEY_PREFIX = "report: ";
 
     /** Time zones never differ by more than this, so a later key was written by a wrong clock. */
-    private static final int MOST_DAYS_AHEAD = 2;
+    private static final int MAX_DAYS_AHEAD = 2;
 
     /** Today counts as a day, so seven would leave out the rest of last Monday. */
-    private static final int DAYS_OF_WEEKLY = 8;
+    private static final int WEEKLY_REPORT_DAYS = 8;
 
     private ReportPeriods() {}
 
-    static boolean isKey(String key) {
-        return key.startsWith(PREFIX);
+    static boolean isReportKey(String key) {
+        return key.startsWith(KEY_PREFIX);
     }
 
     /** Returns the keys of the reports already sent, which the next report's key replaces. */
-    static List<String> sent(SentAlerts book) {
-        return book.open().keySet().stream().filter(ReportPeriods::isKey).toList();
+    static List<String> sentKeys(SentAlerts sentAlerts) {
+        return sentAlerts.open().keySet().stream().filter(ReportPeriods::isReportKey).toList();
     }
 
     /** The key of the report that is due, unless it or a later one was sent. */
-    static Optional<String> unsent(AlertTimes times, SentAlerts book, Instant now) {
-        String latest = key(LocalDate.ofInstant(now, times.zone()).plusDays(MOST_DAYS_AHEAD));
+    static Optional<String> dueKey(AlertTimes times, SentAlerts sentAlerts, Instant now) {
+        String latest = key(LocalDate.ofInstant(now, times.zone()).plusDays(MAX_DAYS_AHEAD));
         return times.reportDue(now)
                 .map(ReportPeriods::key)
                 .filter(due ->
-                        sent(book).stream()
+                        sentKeys(sentAlerts).stream()
                                 .noneMatch(key ->
                                         key.compareTo(due) >= 0 && key.compareTo(latest) <= 0));
     }
 
     private static String key(LocalDate day) {
-        return PREFIX + day;
+        return KEY_PREFIX + day;
     }
 
-    static AdminReportReader.Scope scope(AlertResource alert, AlertTimes.Report every) {
+    static AdminReportReader.Scope scope(AlertResource alert, AlertTimes.Report frequency) {
         return new AdminReportReader.Scope(
-                every == AlertTimes.Report.DAILY ? 1 : DAYS_OF_WEEKLY,
+                frequency == AlertTimes.Report.DAILY ? 1 : WEEKLY_REPORT_DAYS,
                 alert.group().orElse(null),
                 alert.owner().orElse(null));
     }

@@ -20,16 +20,16 @@ import org.slf4j.LoggerFactory;
 /** A file of the alerts that a node has sent by itself, since the cluster state cannot be written without a leader. Not thread-safe. */
 public final class SentAlertsFile {
     private static final Logger LOG = LoggerFactory.getLogger(SentAlertsFile.class);
-    private static final int MOST_BYTES = 1 << 20;
+    private static final int MAX_BYTES = 1 << 20;
 
     private final Path file;
-    private SentAlerts book = SentAlerts.EMPTY;
+    private SentAlerts sentAlerts = SentAlerts.EMPTY;
 
     SentAlertsFile(Path file) {
         this.file = file;
         if (Files.exists(file)) {
             try (InputStream in = Files.newInputStream(file)) {
-                book = parse(new String(in.readNBytes(MOST_BYTES), StandardCharsets.UTF_8));
+                sentAlerts = parse(new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8));
             } catch (IOException | FormatException e) {
                 LOG.warn("Cannot read {}, so alerts may be repeated: {}", file, e.getMessage());
             }
@@ -44,17 +44,20 @@ public final class SentAlertsFile {
         return new SentAlerts(json.longValue("messages"), ClusterState.NO_EPOCH, open);
     }
 
-    SentAlerts book() {
-        return book;
+    SentAlerts sentAlerts() {
+        return sentAlerts;
     }
 
     /** Records a sent message. If the disk is full, the record is kept only in memory, so alerts continue. */
-    void note(StateCommand.AlertTold told, long nowMicros) {
-        book = book.after(told, nowMicros);
+    void recordSent(StateCommand.AlertTold command, long nowMicros) {
+        sentAlerts = sentAlerts.after(command, nowMicros);
         Json.Builder open = Json.object();
-        book.open().forEach((key, at) -> open.put(key, at.longValue()));
+        sentAlerts.open().forEach((key, at) -> open.put(key, at.longValue()));
         Json json =
-                Json.object().put("messages", book.messages()).put("open", open.build()).build();
+                Json.object()
+                        .put("messages", sentAlerts.messages())
+                        .put("open", open.build())
+                        .build();
         try {
             Files.createDirectories(Objects.requireNonNull(file.getParent()));
             DurableFile.write(file, json.print().getBytes(StandardCharsets.UTF_8));
@@ -63,7 +66,7 @@ public final class SentAlertsFile {
         }
     }
 
-    void drop() {
+    void delete() {
         try {
             Files.deleteIfExists(file);
         } catch (IOException e) {

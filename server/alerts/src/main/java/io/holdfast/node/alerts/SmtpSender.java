@@ -35,34 +35,35 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends a message as plain-text mail. If TLS is configured, it is mandatory and the server's name is verified. */
 final class SmtpSender {
-    private static final int CONNECT_MILLIS = 10_000;
-    private static final Pattern STATUS =
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+    private static final Pattern STATUS_PATTERN =
             Pattern.compile("[2-5]\\d\\d(?:[ -][245]\\.\\d{1,3}\\.\\d{1,3})?");
 
     /** An unsupported or too weak mechanism (RFC 4954), and the codes of Exchange Online. */
-    private static final Pattern PASSWORDS_OFF = Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
+    private static final Pattern PASSWORDS_DISABLED_PATTERN =
+            Pattern.compile("(504|534).*|.* 5\\.7\\.(30|139)");
 
     private SmtpSender() {}
 
     /** Blocks until the mail is sent or the calling virtual thread is interrupted. With OAuth, the password is an access token. */
-    static Delivery send(Mail mail, String password, SSLContext tls, OutgoingMessage letter)
+    static Delivery send(Mail mail, String password, SSLContext tls, OutgoingMessage outgoing)
             throws IOException, MessagingException {
         Session session = session(mail, password, tls);
         MimeMessage message = new MimeMessage(session);
         message.setFrom(mail.from());
         message.setRecipients(Message.RecipientType.TO, String.join(",", mail.to()));
         // "=?" would start a MIME encoded word, which can decode to any character.
-        message.setSubject(letter.subject().replace("=?", "= ?"), "UTF-8");
-        message.setText(letter.text(), "UTF-8");
+        message.setSubject(outgoing.subject().replace("=?", "= ?"), "UTF-8");
+        message.setText(outgoing.text(), "UTF-8");
         message.setHeader("Auto-Submitted", "auto-generated");
         message.saveChanges();
         message.setHeader(
                 "Message-ID",
-                "<" + letter.id() + mail.from().substring(mail.from().indexOf('@')) + ">");
+                "<" + outgoing.id() + mail.from().substring(mail.from().indexOf('@')) + ">");
         try (Socket socket = connect(mail.smtp())) {
             SMTPTransport transport = (SMTPTransport) session.getTransport("smtp");
             transport.connect(
-                    mail.tls() == Tls.IMPLICIT ? secured(socket, mail.smtp(), tls) : socket);
+                    mail.tls() == Tls.IMPLICIT ? wrapInTls(socket, mail.smtp(), tls) : socket);
             try {
                 transport.sendMessage(message, message.getAllRecipients());
             } finally {
@@ -75,9 +76,9 @@ final class SmtpSender {
             if (e.getValidSentAddresses() == null || e.getValidSentAddresses().length == 0) {
                 throw e;
             }
-            List<String> deferred = texts(e.getValidUnsentAddresses());
+            List<String> deferred = toStrings(e.getValidUnsentAddresses());
             List<String> refused = new ArrayList<>(mail.to());
-            refused.removeAll(texts(e.getValidSentAddresses()));
+            refused.removeAll(toStrings(e.getValidSentAddresses()));
             refused.removeAll(deferred);
             String refusal =
                     "mail server "
@@ -90,7 +91,7 @@ final class SmtpSender {
         }
     }
 
-    private static List<String> texts(Address @Nullable [] addresses) {
+    private static List<String> toStrings(Address @Nullable [] addresses) {
         return addresses == null
                 ? List.of()
                 : Arrays.stream(addresses).map(Address::toString).toList();
@@ -98,7 +99,7 @@ final class SmtpSender {
 
     /** Shows only the status codes of the reply, because its text may repeat the password. */
     private static String loginRefused(Mail mail, String reply) {
-        Matcher codes = STATUS.matcher(reply);
+        Matcher codes = STATUS_PATTERN.matcher(reply);
         String status = codes.lookingAt() ? codes.group().replace('-', ' ') : "no status";
         boolean noMechanism = reply.startsWith("No authentication mechanisms");
         String advice;
@@ -109,7 +110,7 @@ final class SmtpSender {
                     noMechanism
                             ? "It does not offer XOAUTH2"
                             : "Check that the OAuth client may send from this mailbox";
-        } else if (noMechanism || PASSWORDS_OFF.matcher(status).matches()) {
+        } else if (noMechanism || PASSWORDS_DISABLED_PATTERN.matcher(status).matches()) {
             advice = "Password logins may be switched off there: use --oauth-token-url, or a relay";
         } else {
             advice = "Check the password, and that password logins are allowed";
@@ -164,7 +165,7 @@ final class SmtpSender {
                         new InetSocketAddress(
                                 InetAddress.getByAddress(server.host(), address.getAddress()),
                                 server.requirePort()),
-                        CONNECT_MILLIS);
+                        CONNECT_TIMEOUT_MILLIS);
                 return socket;
             } catch (IOException e) {
                 socket.close();
@@ -174,7 +175,7 @@ final class SmtpSender {
         throw failed;
     }
 
-    private static Socket secured(Socket plain, Endpoint server, SSLContext tls)
+    private static Socket wrapInTls(Socket plain, Endpoint server, SSLContext tls)
             throws IOException {
         SSLSocket socket =
                 (SSLSocket)
@@ -189,7 +190,7 @@ final class SmtpSender {
 
     /** Limits the bytes read, because the mail library buffers a response of any length. */
     private static final class BoundedSocket extends Socket {
-        private int left = 256 * 1024;
+        private int remainingBytes = 256 * 1024;
 
         @Override
         public InputStream getInputStream() throws IOException {
@@ -197,8 +198,8 @@ final class SmtpSender {
                 @Override
                 public int read(byte[] into, int offset, int length) throws IOException {
                     int count = super.read(into, offset, length);
-                    left -= Math.max(0, count);
-                    if (left < 0) {
+                    remainingBytes -= Math.max(0, count);
+                    if (remainingBytes < 0) {
                         throw new IOException("its response is too long");
                     }
                     return count;

@@ -153,7 +153,7 @@ class AlertDispatcherTest {
     private List<String> during(int minutes, Need... needs) {
         int before = sent.size();
         for (int i = 0; i < 2 * minutes; i++) {
-            teller().round(
+            teller().dispatch(
                             cluster.state(),
                             () ->
                                     new HealthSnapshot(
@@ -306,7 +306,7 @@ class AlertDispatcherTest {
     @Test
     void aThiefsWordsStandInNoMessageAboutOthersOrOfHisAlarm() {
         Need alarm =
-                HealthChecks.of(
+                HealthChecks.evaluate(
                                 List.of(
                                         new HealthChecks.Fact.Alarm(
                                                 "client evil",
@@ -351,7 +351,7 @@ class AlertDispatcherTest {
         during(5, FAILED);
         UUID id = alert("ops", Map.of()).id();
         cluster.delete(id);
-        teller().round(
+        teller().dispatch(
                         cluster.state(),
                         () -> {
                             throw new AssertionError("looked");
@@ -437,7 +437,7 @@ class AlertDispatcherTest {
         Need[] needs = {DISK, FAILED, need("rto", "client noncrit")};
         during(5, needs);
         assertThat(sent)
-                .extracting(l -> l.alert() + l.news().stream().map(AlertLine::kind).toList())
+                .extracting(l -> l.alert() + l.newProblems().stream().map(AlertLine::kind).toList())
                 .containsExactly(
                         "bob[rto]",
                         "daily[failed-backup, rto]",
@@ -454,10 +454,10 @@ class AlertDispatcherTest {
         assertThat(during(60, FAILED)).hasSize(1);
         assertThat(attempts).isBetween(10, 20);
         Need fails =
-                HealthChecks.of(
+                HealthChecks.evaluate(
                                 List.of(
                                         new HealthChecks.Fact.UnsentAlert(
-                                                "l1", teller().mute().getFirst())),
+                                                "l1", teller().unsentAlerts().getFirst())),
                                 0)
                         .getFirst();
         assertThat(fails.line())
@@ -468,7 +468,7 @@ class AlertDispatcherTest {
                 .containsExactlyInAnyOrder(
                         "CRITICAL failed-backup: client crit",
                         "WARNING alert-fails: alert ops at node l1");
-        assertThat(teller().mute()).isEmpty();
+        assertThat(teller().unsentAlerts()).isEmpty();
     }
 
     @Test
@@ -562,14 +562,16 @@ class AlertDispatcherTest {
                             Duration.ofMinutes(2));
             greylisted.add("b@x");
             during(4, DISK);
-            String status = teller().mute().getFirst().why();
+            String status = teller().unsentAlerts().getFirst().why();
             during(2);
             assertThat(messageIds).containsOnlyKeys("a@x");
             greylisted.clear();
             during(10);
             assertThat(messageIds.get("b@x")).hasSize(2).isEqualTo(messageIds.get("a@x"));
             assertThat(status).contains("refuses gone@x;", "defers b@x");
-            assertThat(teller().mute().getFirst().why()).contains("gone@x").doesNotContain("b@x");
+            assertThat(teller().unsentAlerts().getFirst().why())
+                    .contains("gone@x")
+                    .doesNotContain("b@x");
         } finally {
             server.stop();
         }

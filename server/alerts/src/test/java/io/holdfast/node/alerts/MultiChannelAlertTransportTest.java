@@ -92,7 +92,8 @@ class MultiChannelAlertTransportTest {
     @BeforeEach
     void trust() throws IOException {
         Pem.writeCertificates(
-                data.resolve(MultiChannelAlertTransport.TRUSTED), List.of(PKI.issuing().root()));
+                data.resolve(MultiChannelAlertTransport.TRUSTED_CA_FILE),
+                List.of(PKI.issuing().root()));
     }
 
     @AfterEach
@@ -250,8 +251,8 @@ class MultiChannelAlertTransportTest {
     @ValueSource(strings = {"starttls", "implicit"})
     void noPasswordGoesToAnotherNameOrIssuer(String tls) throws Exception {
         fails(mail(smtp(tls, "other.example"), tls), "certificate is not accepted");
-        Files.delete(data.resolve(MultiChannelAlertTransport.TRUSTED));
-        fails(mail(smtp(tls, HOST), tls), MultiChannelAlertTransport.TRUSTED);
+        Files.delete(data.resolve(MultiChannelAlertTransport.TRUSTED_CA_FILE));
+        fails(mail(smtp(tls, HOST), tls), MultiChannelAlertTransport.TRUSTED_CA_FILE);
         assertThat(logins).isEmpty();
     }
 
@@ -390,9 +391,9 @@ class MultiChannelAlertTransportTest {
                                         "client c",
                                         "\"😀".repeat(length),
                                         "x".repeat(length))));
-        assertThat(letter.teams().print().getBytes(StandardCharsets.UTF_8).length)
+        assertThat(letter.toTeams().print().getBytes(StandardCharsets.UTF_8).length)
                 .isLessThan(28_000);
-        assertThat(letter.slack().list("blocks"))
+        assertThat(letter.toSlack().list("blocks"))
                 .hasSizeLessThan(50)
                 .allMatch(b -> b.get("text").string("text").length() < 3_000);
     }

@@ -66,7 +66,7 @@ public final class CommandRun {
         static State of(int exitCode) {
             return switch (exitCode) {
                 case ExitCode.DONE -> DONE;
-                case ExitCode.NEEDS, ExitCode.INCOMPLETE -> REMARKS;
+                case ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE -> REMARKS;
                 case ExitCode.USAGE, ExitCode.REFUSED -> REFUSED;
                 case ExitCode.UNKNOWN -> UNKNOWN;
                 default -> FAILED;
@@ -95,8 +95,8 @@ public final class CommandRun {
 
     CommandRun(Caller owner, FilledCommandForm invocation) {
         this.owner = owner;
-        this.command = invocation.offer();
-        this.line = invocation.line();
+        this.command = invocation.spec();
+        this.line = invocation.shellCommand();
         this.values = invocation.values();
     }
 
@@ -112,7 +112,7 @@ public final class CommandRun {
         try {
             end = work.run(new PrintWriter(out), notes);
         } catch (IOException | RuntimeException e) {
-            LOG.error("Command {} has failed in the console", command.words(), e);
+            LOG.error("Command {} has failed in the console", command.commandName(), e);
             notes.println("The command could not be completed. The node's log has the details.");
         } finally {
             if (stopped && end != State.DONE) {
@@ -211,7 +211,7 @@ public final class CommandRun {
         }
         throw new ApiException(
                 ApiException.Kind.UNKNOWN,
-                "Command " + command.words() + " has given no result so far.",
+                "Command " + command.commandName() + " has given no result so far.",
                 "Look at it under All commands before you repeat it.");
     }
 }

@@ -40,17 +40,17 @@ public final class CommandRunner {
     private final List<CommandRun> runs = new ArrayList<>();
 
     public static String path(CommandFormSpec command) {
-        return "/do/" + command.words().replace(' ', '/');
+        return "/do/" + command.commandName().replace(' ', '/');
     }
 
     /** Whether the named command is offered to the user. The node still authorizes each of its calls. */
     public static boolean may(ConsoleRequest visit, String words) {
-        return CommandFormSpec.find(words).filter(o -> o.isFor(visit.rights())).isPresent();
+        return CommandFormSpec.find(words).filter(o -> o.isAvailableTo(visit.rights())).isPresent();
     }
 
     /** Throws a forbidden error unless the user may run the command. */
     public static void require(ConsoleRequest visit, CommandFormSpec command) {
-        if (!may(visit, command.words())) {
+        if (!may(visit, command.commandName())) {
             throw ApiException.forbidden(
                     "As "
                             + visit.rights().title()
@@ -90,8 +90,8 @@ public final class CommandRunner {
      */
     public CommandRun run(
             ConsoleRequest visit, FilledCommandForm invocation, String typed, boolean json) {
-        require(visit, invocation.offer());
-        invocation.check();
+        require(visit, invocation.spec());
+        invocation.validate();
         Origin origin = Origin.of(visit.request().getRemoteAddress());
         Path context = visit.person().context();
         CommandRun run =
@@ -106,7 +106,7 @@ public final class CommandRunner {
                                 if (sandbox.isUnconfirmed()) {
                                     return CommandRun.State.UNCONFIRMED;
                                 }
-                                return sandbox.isWaiting()
+                                return sandbox.isAwaitingApproval()
                                         ? CommandRun.State.WAITING
                                         : CommandRun.State.of(code);
                             }
@@ -133,7 +133,7 @@ public final class CommandRunner {
         runs.removeIf(asked ->
                 asked.isOf(person)
                         && asked.state() == CommandRun.State.UNCONFIRMED
-                        && asked.offer().equals(invocation.offer())); // superseded by this run
+                        && asked.offer().equals(invocation.spec())); // superseded by this run
         makeRoom(person);
         CommandRun run = new CommandRun(person, invocation);
         runs.add(run);

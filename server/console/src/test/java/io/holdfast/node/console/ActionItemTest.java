@@ -25,7 +25,7 @@ class ActionItemTest {
                         new Fact.Suspended("db1", 1, Site.DR),
                         new Fact.PendingApproval(ID, "ada", "expire 1 data piece"));
         List<ActionItem> all =
-                HealthChecks.of(facts, 3_600_000_000L).stream().map(ActionItem::of).toList();
+                HealthChecks.evaluate(facts, 3_600_000_000L).stream().map(ActionItem::of).toList();
 
         assertThat(all)
                 .hasSameSizeAs(facts)

@@ -27,50 +27,56 @@ public final class ClockJumpDetector implements AutoCloseable {
     /** Larger, because a machine's downtime cannot be distinguished from a jump. */
     private static final Duration REBOOT_TOLERANCE = Duration.ofDays(1);
 
-    private static final long SAVE_MINUTES = 10;
+    private static final long SAVE_INTERVAL_MINUTES = 10;
 
     private final Path file;
-    private final InstantSource wall;
+    private final InstantSource wallClock;
     private final LongSupplier uptimeMillis;
-    private final String boot;
+    private final String bootId;
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofVirtual().name("clock-guard").factory());
-    private Reading last;
+    private Reading lastReading;
 
     /** A reading of both clocks. {@code pauseMillis} is the part of past jumps that real time has not caught up with yet. */
-    private record Reading(String boot, long wall, long uptime, long pause) {
+    private record Reading(String bootId, long wallMillis, long uptimeMillis, long pauseMillis) {
         Reading next(String bootNow, long wallNow, long uptimeNow) {
-            boolean sameBoot = boot.equals(bootNow) && uptimeNow >= uptime;
-            long passed = sameBoot ? uptimeNow - uptime : 0;
-            long jump = wallNow - wall - passed;
+            boolean sameBoot = bootId.equals(bootNow) && uptimeNow >= uptimeMillis;
+            long passed = sameBoot ? uptimeNow - uptimeMillis : 0;
+            long jump = wallNow - wallMillis - passed;
             boolean counts = Math.abs(jump) > (sameBoot ? TOLERANCE : REBOOT_TOLERANCE).toMillis();
-            long left = Math.max(0, pause - passed) + (counts ? jump : 0);
+            long left = Math.max(0, pauseMillis - passed) + (counts ? jump : 0);
             return new Reading(bootNow, wallNow, uptimeNow, Math.max(0, left));
         }
     }
 
-    ClockJumpDetector(Path file, InstantSource wall, LongSupplier uptimeMillis, String boot) {
+    ClockJumpDetector(
+            Path file, InstantSource wallClock, LongSupplier uptimeMillis, String bootId) {
         this.file = file;
-        this.wall = wall;
+        this.wallClock = wallClock;
         this.uptimeMillis = uptimeMillis;
-        this.boot = boot;
-        this.last =
+        this.bootId = bootId;
+        this.lastReading =
                 read(file)
                         .orElseGet(() ->
-                                new Reading(boot, wall.millis(), uptimeMillis.getAsLong(), 0));
+                                new Reading(
+                                        bootId, wallClock.millis(), uptimeMillis.getAsLong(), 0));
         save();
     }
 
     /** Monitors the clock until closed. Runs on every node, since any may become leader. */
-    public static ClockJumpDetector start(Path file, InstantSource wall) {
+    public static ClockJumpDetector start(Path file, InstantSource wallClock) {
         // On Linux, nanoTime counts from the boot in every process.
-        ClockJumpDetector guard =
-                new ClockJumpDetector(file, wall, () -> System.nanoTime() / 1_000_000, bootId());
+        ClockJumpDetector detector =
+                new ClockJumpDetector(
+                        file, wallClock, () -> System.nanoTime() / 1_000_000, bootId());
         var _ =
-                guard.timer.scheduleWithFixedDelay(
-                        guard::save, SAVE_MINUTES, SAVE_MINUTES, TimeUnit.MINUTES);
-        return guard;
+                detector.timer.scheduleWithFixedDelay(
+                        detector::save,
+                        SAVE_INTERVAL_MINUTES,
+                        SAVE_INTERVAL_MINUTES,
+                        TimeUnit.MINUTES);
+        return detector;
     }
 
     private static String bootId() {
@@ -82,20 +88,28 @@ public final class ClockJumpDetector implements AutoCloseable {
     }
 
     /** How much longer expiry is suspended; zero when the clock can be trusted. */
-    synchronized Duration pause() {
-        last = last.next(boot, wall.millis(), uptimeMillis.getAsLong());
-        return Duration.ofMillis(last.pause());
+    synchronized Duration remainingPause() {
+        lastReading = lastReading.next(bootId, wallClock.millis(), uptimeMillis.getAsLong());
+        return Duration.ofMillis(lastReading.pauseMillis());
     }
 
     /** Accepts the current time as correct, which ends the pause. */
-    synchronized void confirm() {
-        last = new Reading(boot, wall.millis(), uptimeMillis.getAsLong(), 0);
+    synchronized void confirmClock() {
+        lastReading = new Reading(bootId, wallClock.millis(), uptimeMillis.getAsLong(), 0);
         save();
     }
 
     private synchronized void save() {
-        long pause = pause().toMillis();
-        String line = boot + " " + last.wall() + " " + last.uptime() + " " + pause + "\n";
+        long pause = remainingPause().toMillis();
+        String line =
+                bootId
+                        + " "
+                        + lastReading.wallMillis()
+                        + " "
+                        + lastReading.uptimeMillis()
+                        + " "
+                        + pause
+                        + "\n";
         try {
             DurableFile.write(file, line.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {

@@ -8,9 +8,9 @@ import io.holdfast.standard.Site;
  * shared by the mark phase and its report.
  *
  * @param stays whether the piece remains a GC root
- * @param kind a generic explanation, by which the report groups pieces
+ * @param reason a generic explanation, by which the report groups pieces
  */
-record ExpiredPieceRules(boolean stays, String kind) {
+record ExpiredPieceRules(boolean stays, String reason) {
     /**
      * What the leader knows about an expired piece.
      *
@@ -19,7 +19,8 @@ record ExpiredPieceRules(boolean stays, String kind) {
      * @param heldByOtherSite whether the site that keeps the piece was just seen to store all of it
      * @param onHold whether a legal hold now covers it
      */
-    record Known(boolean lasting, boolean buried, boolean keeperHolds, boolean onHold) {}
+    record Known(
+            boolean irreversible, boolean hasTombstone, boolean heldByOtherSite, boolean onHold) {}
 
     /** Decides for a site at which the piece has expired ({@link ExpiredPiece#isAt}). */
     static ExpiredPieceRules of(ExpiredPiece expiry, Site site, Known known) {
@@ -27,31 +28,31 @@ record ExpiredPieceRules(boolean stays, String kind) {
             throw new IllegalArgumentException(
                     "backup " + expiry.piece() + " has not expired at " + site.word());
         }
-        if (!known.lasting()) {
-            return stays("expired, but the other site has not acknowledged it");
+        if (!known.irreversible()) {
+            return keep("expired, but the other site has not acknowledged it");
         }
         if (expiry.isEverywhere()) {
-            return known.buried()
-                    ? goes("expired")
-                    : stays("expired, but the site's catalog has not recorded that yet");
+            return known.hasTombstone()
+                    ? delete("expired")
+                    : keep("expired, but the site's catalog has not recorded that yet");
         }
         String keeper = "site " + site.peer().word();
         if (known.onHold()) {
-            return stays("legal hold, since it expired at this site");
+            return keep("legal hold, since it expired at this site");
         }
-        return known.keeperHolds()
-                ? goes("expired at this site; " + keeper + " keeps it")
-                : stays(
+        return known.heldByOtherSite()
+                ? delete("expired at this site; " + keeper + " keeps it")
+                : keep(
                         "expired at this site, but the store of "
                                 + keeper
                                 + " is not confirmed to hold it");
     }
 
-    private static ExpiredPieceRules stays(String kind) {
-        return new ExpiredPieceRules(true, kind);
+    private static ExpiredPieceRules keep(String reason) {
+        return new ExpiredPieceRules(true, reason);
     }
 
-    private static ExpiredPieceRules goes(String kind) {
-        return new ExpiredPieceRules(false, kind);
+    private static ExpiredPieceRules delete(String reason) {
+        return new ExpiredPieceRules(false, reason);
     }
 }

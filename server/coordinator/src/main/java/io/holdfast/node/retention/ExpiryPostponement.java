@@ -16,29 +16,30 @@ final class ExpiryPostponement {
             CatalogRecord record,
             BackupMarks marks,
             SiteRetentionPlan.Verdict verdict,
-            long changed,
+            long policyChangedMicros,
             Duration delay,
-            long now) {
-        long locked = RetentionService.lockedUntil(record);
-        long settled = changed == 0 ? 0 : changed + delay.toMillis() * 1_000;
-        if (now < locked) {
+            long nowMicros) {
+        long locked = RetentionService.lockedUntilMicros(record);
+        long settled =
+                policyChangedMicros == 0 ? 0 : policyChangedMicros + delay.toMillis() * 1_000;
+        if (nowMicros < locked) {
             String lock = "locked until " + Moment.of(locked);
             return verdict.noting(lock).waits(lock, "locked");
         }
-        if (marks.open().stream()
+        if (marks.unresolved().stream()
                 .anyMatch(open -> record.backupTimeMicros() <= open.timeMicros())) {
             return verdict.waits(
                     "its client has a suspect backup, or only bad ones since; see: holdfast status",
                     "possible ransomware");
         }
         Long kept = Longs.tryParse(record.optional().getOrDefault(CatalogRecord.KEEP_UNTIL, ""));
-        if (kept != null && now < kept) {
+        if (kept != null && nowMicros < kept) {
             return verdict.waits("imported, and kept until " + Moment.of(kept), "imported");
         }
-        if (now < settled) {
+        if (nowMicros < settled) {
             return verdict.waits(
                     "its policy was changed at "
-                            + Moment.of(changed)
+                            + Moment.of(policyChangedMicros)
                             + "; it expires from "
                             + Moment.of(settled)
                             + " on, unless that is undone",

@@ -53,76 +53,77 @@ import org.slf4j.LoggerFactory;
  */
 public final class GcCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(GcCoordinator.class);
-    private static final int MAX_NAMED = 5;
+    private static final int MAX_NAMED_CLIENTS = 5;
 
     /** Older observations are not reported, because another node may lead by now. */
-    private static final Duration SEEN = Duration.ofHours(1);
+    private static final Duration OBSERVATION_TTL = Duration.ofHours(1);
 
-    private static final Duration ACKNOWLEDGED = Duration.ofSeconds(5);
+    private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
 
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
     private final RetentionService retention;
     private final TombstoneWriter tombstones;
-    private final StoreGcClients collectors;
+    private final StoreGcClients gcClients;
     private final Site site;
-    private final String self;
-    private final ClockJumpDetector guard;
-    private final Duration every;
-    private final GcPreconditions standings;
-    private final GcReporter report;
-    private final Map<UUID, Long> absentSince = new HashMap<>();
+    private final String nodeId;
+    private final ClockJumpDetector clockJumpDetector;
+    private final Duration interval;
+    private final GcPreconditions preconditions;
+    private final GcReporter reporter;
+    private final Map<UUID, Long> absentSinceMicros = new HashMap<>();
     private final OutageTracker outages = new OutageTracker("storage");
-    private long lastRetention;
-    private List<Number> lastWaited = List.of();
-    private volatile Waits waits = new Waits(0, List.of());
+    private long lastRetentionMicros;
+    private List<Number> lastRetentionTriggers = List.of();
+    private volatile Waits blockedDeletions = new Waits(0, List.of());
 
     private record Due(Endpoint name, GcScheduler.Step step) {}
 
     private record Waits(long atMicros, List<Fact> facts) {}
 
     public GcCoordinator(
-            String self,
+            String nodeId,
             Site site,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            NodeRpcClients peers,
-            Predicate<JobRecord> shown,
-            Duration every,
-            Duration delay,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
+            NodeRpcClients rpcClients,
+            Predicate<JobRecord> isShownProtected,
+            Duration interval,
+            Duration undeleteDelay,
             Duration grace,
-            ClockJumpDetector guard,
+            ClockJumpDetector clockJumpDetector,
             java.time.InstantSource clock) {
-        this.self = self;
-        this.guard = guard;
-        this.log = log;
-        this.watch = watch;
+        this.nodeId = nodeId;
+        this.clockJumpDetector = clockJumpDetector;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
         this.retention =
                 new RetentionService(
-                        log,
-                        peers,
-                        shown,
-                        delay,
-                        grace.compareTo(delay) < 0 ? grace : delay,
+                        stateStore,
+                        rpcClients,
+                        isShownProtected,
+                        undeleteDelay,
+                        grace.compareTo(undeleteDelay) < 0 ? grace : undeleteDelay,
                         clock);
-        this.tombstones = new TombstoneWriter(log, peers);
-        this.collectors = new StoreGcClients(self, log, peers, clock);
+        this.tombstones = new TombstoneWriter(stateStore, rpcClients);
+        this.gcClients = new StoreGcClients(nodeId, stateStore, rpcClients, clock);
         this.site = site;
-        this.every = every;
-        this.standings = new GcPreconditions(site, watch, collectors, delay);
-        this.report = new GcReporter(log, peers, tombstones, collectors, standings);
+        this.interval = interval;
+        this.preconditions = new GcPreconditions(site, peerMonitor, gcClients, undeleteDelay);
+        this.reporter =
+                new GcReporter(stateStore, rpcClients, tombstones, gcClients, preconditions);
     }
 
-    public RetentionService lifetimes() {
+    public RetentionService retentionService() {
         return retention;
     }
 
     // Rounds
 
     /** Runs the expiries and GC steps that are due. */
-    public void round() {
+    public void runOnce() {
         try {
-            var _ = work(false);
+            var _ = runCycle(false);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ApiException e) {
@@ -133,13 +134,13 @@ public final class GcCoordinator {
     /** Returns the last known problems: unreachable storages, failed or blocked deletion, and a clock jump. */
     public List<Fact> facts() {
         List<Fact> facts = new ArrayList<>(outages.facts());
-        facts.addAll(failures(log.state().gcRuns(), log.state().epoch()));
-        Duration pause = guard.pause();
+        facts.addAll(failures(stateStore.state().gcRuns(), stateStore.state().epoch()));
+        Duration pause = clockJumpDetector.remainingPause();
         if (!pause.isZero()) {
-            facts.add(new Fact.ClockJumped(self, micros(pause)));
+            facts.add(new Fact.ClockJumped(nodeId, micros(pause)));
         }
-        Waits now = waits;
-        if (collectors.nowMicros() - now.atMicros() < micros(SEEN)) {
+        Waits now = blockedDeletions;
+        if (gcClients.nowMicros() - now.atMicros() < micros(OBSERVATION_TTL)) {
             facts.addAll(now.facts());
         }
         return facts;
@@ -161,9 +162,9 @@ public final class GcCoordinator {
                 .toList();
     }
 
-    private static List<Fact> waits(StateQueries lookup, List<Response> seen) {
+    private static List<Fact> findBlockedDeletions(StateQueries queries, List<Response> responses) {
         List<Fact> facts = new ArrayList<>();
-        for (Response one : seen) {
+        for (Response one : responses) {
             if (!one.reachable()) {
                 continue;
             }
@@ -175,31 +176,31 @@ public final class GcCoordinator {
                     .ifPresent(made ->
                             facts.add(
                                     new Fact.Undeletable(
-                                            one.store().recorded().toString(),
+                                            one.store().recordedAddress().toString(),
                                             one.store().site(),
                                             made + status.getGraceMillis() * 1_000,
-                                            clients(lookup, status, made))));
+                                            blockingClients(queries, status, made))));
         }
         return facts;
     }
 
-    private static List<String> clients(
-            StateQueries lookup, CollectorStatusReply status, long before) {
+    private static List<String> blockingClients(
+            StateQueries queries, CollectorStatusReply status, long beforeMicros) {
         return WireCodec.uuids(status.getJobs(), GcService.MAX_IDS).stream()
-                .flatMap(id -> lookup.state().job(id).stream())
-                .filter(job -> job.openedMicros() < before)
-                .flatMap(job -> lookup.client(job.client()).stream())
+                .flatMap(id -> queries.state().job(id).stream())
+                .filter(job -> job.openedMicros() < beforeMicros)
+                .flatMap(job -> queries.client(job.client()).stream())
                 .map(client -> client.view().name())
                 .distinct()
                 .sorted()
-                .limit(MAX_NAMED)
+                .limit(MAX_NAMED_CLIENTS)
                 .toList();
     }
 
     /** Runs expiry, mark and sweep immediately, whether or not they are due. */
-    public GcView collect() {
+    public GcView collectNow() {
         try {
-            return view(work(true));
+            return view(runCycle(true));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ApiException(
@@ -209,47 +210,51 @@ public final class GcCoordinator {
         }
     }
 
-    private synchronized List<Response> work(boolean now) throws InterruptedException {
-        List<ExpiredPiece> ending = SurvivingCopyProof.ending(log.state());
-        List<Response> seen = look(headers(ending));
+    private synchronized List<Response> runCycle(boolean force) throws InterruptedException {
+        List<ExpiredPiece> ending = SurvivingCopyProof.expiredEverywhere(stateStore.state());
+        List<Response> responses = queryStores(headers(ending));
         Map<Endpoint, Site> silent = new LinkedHashMap<>();
-        seen.stream()
+        responses.stream()
                 .filter(s -> !s.reachable())
                 .forEach(s -> silent.put(s.store().endpoint(), s.store().site()));
-        outages.round(silent, collectors.nowMicros());
-        expireDue(now, seen);
-        StateQueries lookup = StateQueries.in(log.state());
-        List<ExpiredPiece> expiries = lookup.state().expiries();
-        if (!isLasting(lookup.state())) {
+        outages.update(silent, gcClients.nowMicros());
+        expireDue(force, responses);
+        StateQueries queries = StateQueries.of(stateStore.state());
+        List<ExpiredPiece> expiries = queries.state().expiries();
+        if (!areExpiriesIrreversible(queries.state())) {
             LOG.debug("Expiries wait for the other site");
-            return seen;
+            return responses;
         }
-        tombstones.bury(lookup, expiries);
-        settle(lookup, seen, ending);
-        OptionalLong skew = standings.skew(lookup.state(), seen);
-        waits = new Waits(collectors.nowMicros(), waits(lookup, seen));
+        tombstones.writeTombstones(queries, expiries);
+        dropCompletedExpiries(queries, responses, ending);
+        OptionalLong skew = preconditions.clockSkewMillis(queries.state(), responses);
+        blockedDeletions =
+                new Waits(gcClients.nowMicros(), findBlockedDeletions(queries, responses));
         // Pool members that are due for the same step run it together, as one task.
         Map<Due, List<StoreGcClients.Store>> due = new LinkedHashMap<>();
-        for (Response store : seen) {
+        for (Response store : responses) {
             if (store.reachable()) {
-                collectors.endSessions(lookup, store);
+                gcClients.endStaleSessions(queries, store);
             }
-            if (store.reachable() && skew.isPresent() && guard.pause().isZero()) {
+            if (store.reachable()
+                    && skew.isPresent()
+                    && clockJumpDetector.remainingPause().isZero()) {
                 due.computeIfAbsent(
-                                new Due(store.store().name(), step(lookup, store, now)),
+                                new Due(store.store().name(), nextStep(queries, store, force)),
                                 _ -> new ArrayList<>())
                         .add(store.store());
             }
         }
         for (var stores : due.entrySet()) {
-            StoreGcDriver.give(
-                    stores.getKey().step(), now, orders(stores.getValue(), skew.orElseThrow()));
+            StoreGcDriver.execute(
+                    stores.getKey().step(), force, orders(stores.getValue(), skew.orElseThrow()));
         }
-        return look(headers(ending));
+        return queryStores(headers(ending));
     }
 
-    private List<Response> look(List<ChunkId> headers) throws InterruptedException {
-        return collectors.look(StoreGcClients.stores(StateQueries.in(log.state())), headers);
+    private List<Response> queryStores(List<ChunkId> headers) throws InterruptedException {
+        return gcClients.queryStatus(
+                StoreGcClients.stores(StateQueries.of(stateStore.state())), headers);
     }
 
     private static List<ChunkId> headers(List<ExpiredPiece> expiries) {
@@ -257,17 +262,18 @@ public final class GcCoordinator {
     }
 
     /** Queries all stores for the pieces that only one site keeps, if there are any. */
-    private SurvivingCopyProof holdings(StateQueries lookup) throws InterruptedException {
-        List<ExpiredPiece> kept = SurvivingCopyProof.kept(lookup.state());
+    private SurvivingCopyProof querySurvivingCopies(StateQueries queries)
+            throws InterruptedException {
+        List<ExpiredPiece> kept = SurvivingCopyProof.keptByOneSite(queries.state());
         return new SurvivingCopyProof(
-                lookup, kept.isEmpty() ? List.of() : look(headers(kept)), kept);
+                queries, kept.isEmpty() ? List.of() : queryStores(headers(kept)), kept);
     }
 
     /** Returns the pieces among {@code rows} that their stores at a site hold. An abandoned site holds nothing. */
-    private Set<UUID> holding(StateQueries lookup, Site at, List<CatalogRow> rows)
+    private Set<UUID> piecesStoredAt(StateQueries queries, Site at, List<CatalogRow> rows)
             throws InterruptedException {
         Set<UUID> held = new HashSet<>();
-        if (lookup.state().isAbandoned(at)) {
+        if (queries.state().isAbandoned(at)) {
             return held;
         }
         for (int from = 0; from < rows.size(); from += GcService.MAX_IDS) {
@@ -276,11 +282,11 @@ public final class GcCoordinator {
             List<Optional<Endpoint>> stores =
                     some.stream()
                             .map(r -> Identifier.parse(r.record().location()))
-                            .map(location -> NodeRpcClients.storageAt(lookup, location, at))
+                            .map(location -> NodeRpcClients.storageAt(queries, location, at))
                             .toList();
-            List<Response> seen = look(some.stream().map(CatalogRow::header).toList());
+            List<Response> responses = queryStores(some.stream().map(CatalogRow::header).toList());
             for (Endpoint name : stores.stream().flatMap(Optional::stream).distinct().toList()) {
-                StoreGcClients.proven(seen, name).stream()
+                StoreGcClients.completeAtAll(responses, name).stream()
                         .filter(i -> stores.get(i).equals(Optional.of(name)))
                         .forEach(i -> held.add(some.get(i).piece()));
             }
@@ -289,31 +295,31 @@ public final class GcCoordinator {
     }
 
     /** Clocks are trusted only while every store's is known to agree with ours, and ours has not jumped. */
-    private boolean clockTrusted(List<Response> seen) {
-        OptionalLong skew = standings.skew(log.state(), seen);
-        return guard.pause().isZero()
+    private boolean isClockTrusted(List<Response> responses) {
+        OptionalLong skew = preconditions.clockSkewMillis(stateStore.state(), responses);
+        return clockJumpDetector.remainingPause().isZero()
                 && skew.isPresent()
                 && skew.getAsLong() < StoreGcClients.MAX_SKEW.toMillis();
     }
 
-    private void expireDue(boolean now, List<Response> seen) throws InterruptedException {
-        long time = collectors.nowMicros();
+    private void expireDue(boolean force, List<Response> responses) throws InterruptedException {
+        long time = gcClients.nowMicros();
         // A change of either can unblock sweeps, so the cluster state must first adopt what the
         // catalogs list.
-        List<Number> waited =
+        List<Number> triggers =
                 List.of(
-                        log.state().resources(Resource.Type.REVOCATION).size(),
-                        log.state().forcedMicros());
-        boolean trusted = clockTrusted(seen);
-        boolean isNews = trusted && !waited.equals(lastWaited);
-        if (!now && !isNews && Math.abs(time - lastRetention) < micros(every)) {
+                        stateStore.state().resources(Resource.Type.REVOCATION).size(),
+                        stateStore.state().forcedMicros());
+        boolean trusted = isClockTrusted(responses);
+        boolean isNews = trusted && !triggers.equals(lastRetentionTriggers);
+        if (!force && !isNews && Math.abs(time - lastRetentionMicros) < micros(interval)) {
             return;
         }
-        lastRetention = time;
+        lastRetentionMicros = time;
         if (trusted) {
-            lastWaited = waited;
-            retention.endDue(time);
-            var _ = retention.expireDue(time, true, this::holding);
+            lastRetentionTriggers = triggers;
+            retention.executePendingExpiries(time);
+            var _ = retention.expireDue(time, true, this::piecesStoredAt);
         } else {
             LOG.info(
                     "Nothing expires: the clock has jumped, or those of the stores are not known to agree");
@@ -321,92 +327,93 @@ public final class GcCoordinator {
     }
 
     /** Whether this state's expiries would survive a forced failover. Waits briefly for the other site's acknowledgement. */
-    private boolean isLasting(ClusterState state) throws InterruptedException {
+    private boolean areExpiriesIrreversible(ClusterState state) throws InterruptedException {
         // Every expiry of the state is at or before this index.
-        long index = log.appliedIndex();
+        long index = stateStore.appliedIndex();
         return state.expiries().isEmpty()
-                || standings.abandoned(state).isPresent()
-                || standings.noOtherSite(state)
-                || log.awaitProtected(index, ACKNOWLEDGED);
+                || preconditions.abandonedSite(state).isPresent()
+                || preconditions.hasNoOtherSite(state)
+                || stateStore.awaitProtected(index, ACK_TIMEOUT);
     }
 
-    private GcScheduler.Step step(StateQueries lookup, Response seen, boolean now) {
-        CollectorStatusReply status = seen.status().orElseThrow();
-        StoreGcClients.Store store = seen.store();
-        ClusterState state = lookup.state();
+    private GcScheduler.Step nextStep(StateQueries queries, Response response, boolean force) {
+        CollectorStatusReply status = response.status().orElseThrow();
+        StoreGcClients.Store store = response.store();
+        ClusterState state = queries.state();
         boolean frozen =
-                !GcPreconditions.freezes(standings.standing(lookup, store), status).isEmpty();
-        boolean concerned = SurvivingCopyProof.concern(state, store.site());
+                !GcPreconditions.freezeReasons(preconditions.standing(queries, store), status)
+                        .isEmpty();
+        boolean needsProof = SurvivingCopyProof.isNeededAt(state, store.site());
         GcScheduler.Step step =
-                now && status.getWorking().isEmpty()
+                force && status.getWorking().isEmpty()
                         ? GcScheduler.Step.MARK
-                        : GcScheduler.next(
-                                collectors.nowMicros(),
+                        : GcScheduler.nextStep(
+                                gcClients.nowMicros(),
                                 !status.getWorking().isEmpty(),
-                                frozen && concerned,
+                                frozen && needsProof,
                                 marks(status, state.epoch()),
                                 Duration.ofMillis(status.getGraceMillis()),
-                                every,
-                                last(state, store, GcRun.Work.MARK),
-                                last(state, store, concerned));
-        if (frozen && concerned && !GcScheduler.leavesRoom(status.getRunsCount())) {
+                                interval,
+                                lastAttemptMicros(state, store, GcRun.Work.MARK),
+                                lastAttemptMicros(state, store, needsProof));
+        if (frozen && needsProof && !GcScheduler.canMarkAgain(status.getRunsCount())) {
             return GcScheduler.Step.NOTHING;
         }
-        return step != GcScheduler.Step.SWEEP || now || !frozen ? step : GcScheduler.Step.NOTHING;
+        return step != GcScheduler.Step.SWEEP || force || !frozen ? step : GcScheduler.Step.NOTHING;
     }
 
     /** @param stores must share one storage name and site, so that the same facts apply to all */
-    private StoreGcDriver.Orders orders(List<StoreGcClients.Store> stores, long skew) {
+    private StoreGcDriver.Orders orders(List<StoreGcClients.Store> stores, long skewMillis) {
         StoreGcClients.Store store = stores.getFirst();
         return new StoreGcDriver.Orders() {
             // After a mark, only the stores at which it succeeded.
             private List<StoreGcClients.Store> toSweep = stores;
 
             @Override
-            public Optional<StoreGcDriver.Known> ask() throws InterruptedException {
-                StateQueries now = StateQueries.in(log.state());
-                return SurvivingCopyProof.concern(now.state(), store.site())
-                        ? proven(now, store)
+            public Optional<StoreGcDriver.Known> gatherInputs() throws InterruptedException {
+                StateQueries now = StateQueries.of(stateStore.state());
+                return SurvivingCopyProof.isNeededAt(now.state(), store.site())
+                        ? inputsWithProof(now, store)
                         : Optional.of(
-                                known(
+                                toInputs(
                                         new SurvivingCopyProof(now, List.of(), List.of()),
                                         store,
-                                        skew));
+                                        skewMillis));
             }
 
             @Override
             public boolean mark(StoreGcDriver.Known known) throws InterruptedException {
-                toSweep = collectors.mark(stores, known.skewMillis(), known.expired());
+                toSweep = gcClients.mark(stores, known.skewMillis(), known.expired());
                 return !toSweep.isEmpty();
             }
 
             @Override
             public void sweep(StoreGcDriver.Known known) throws InterruptedException {
-                collectors.sweep(toSweep, known.skewMillis(), known.standing());
+                gcClients.sweep(toSweep, known.skewMillis(), known.standing());
             }
         };
     }
 
     /** Gathers fresh proof of the pieces that the other site keeps; empty while the expiries are still reversible. */
-    private Optional<StoreGcDriver.Known> proven(StateQueries lookup, StoreGcClients.Store store)
-            throws InterruptedException {
-        if (!isLasting(lookup.state())) {
+    private Optional<StoreGcDriver.Known> inputsWithProof(
+            StateQueries queries, StoreGcClients.Store store) throws InterruptedException {
+        if (!areExpiriesIrreversible(queries.state())) {
             return Optional.empty();
         }
-        SurvivingCopyProof holdings = holdings(lookup);
-        OptionalLong skew = standings.skew(lookup.state(), holdings.seen());
+        SurvivingCopyProof proof = querySurvivingCopies(queries);
+        OptionalLong skew = preconditions.clockSkewMillis(queries.state(), proof.responses());
         return skew.isEmpty()
                 ? Optional.empty()
-                : Optional.of(known(holdings, store, skew.getAsLong()));
+                : Optional.of(toInputs(proof, store, skew.getAsLong()));
     }
 
-    private StoreGcDriver.Known known(
-            SurvivingCopyProof holdings, StoreGcClients.Store store, long skew) {
-        return holdings.known(
+    private StoreGcDriver.Known toInputs(
+            SurvivingCopyProof proof, StoreGcClients.Store store, long skewMillis) {
+        return proof.toInputs(
                 store,
-                piece -> tombstones.isBuried(store.site(), piece),
-                skew,
-                standings.standing(holdings.lookup(), store));
+                piece -> tombstones.hasTombstone(store.site(), piece),
+                skewMillis,
+                preconditions.standing(proof.queries(), store));
     }
 
     private static List<GcScheduler.Fossils> marks(CollectorStatusReply status, Epoch epoch) {
@@ -418,7 +425,7 @@ public final class GcCoordinator {
                 .toList();
     }
 
-    private static Optional<Long> last(
+    private static Optional<Long> lastAttemptMicros(
             ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
         return runs(state, store, work).map(GcRun::beganMicros).max(Long::compare);
     }
@@ -428,12 +435,12 @@ public final class GcCoordinator {
      *
      * @param needsMark whether a mark precedes each sweep; an unsuccessful newest mark then counts as an attempt
      */
-    private static Optional<Long> last(
-            ClusterState state, StoreGcClients.Store store, boolean proven) {
+    private static Optional<Long> lastAttemptMicros(
+            ClusterState state, StoreGcClients.Store store, boolean needsMark) {
         Stream<GcRun> marks =
                 runs(state, store, GcRun.Work.MARK)
                         .max(Comparator.comparingLong(GcRun::beganMicros))
-                        .filter(_ -> proven)
+                        .filter(_ -> needsMark)
                         .stream();
         return Stream.concat(marks, runs(state, store, GcRun.Work.SWEEP))
                 .filter(r -> !r.outcome().equals("DONE"))
@@ -445,47 +452,49 @@ public final class GcCoordinator {
             ClusterState state, StoreGcClients.Store store, GcRun.Work work) {
         return state.gcRuns().stream()
                 .filter(r ->
-                        r.storage().equals(store.recorded())
+                        r.storage().equals(store.recordedAddress())
                                 && r.site() == store.site()
                                 && r.work() == work
                                 && r.epoch().equals(state.epoch()));
     }
 
     /** Drops the expiries whose pieces have been absent from all stores for the grace period. */
-    private void settle(StateQueries lookup, List<Response> seen, List<ExpiredPiece> asked) {
-        if (lookup.state().abandoned().isPresent()
-                || asked.isEmpty()
-                || !seen.stream().allMatch(Response::reachable)) {
+    private void dropCompletedExpiries(
+            StateQueries queries, List<Response> responses, List<ExpiredPiece> expiries) {
+        if (queries.state().abandoned().isPresent()
+                || expiries.isEmpty()
+                || !responses.stream().allMatch(Response::reachable)) {
             return;
         }
-        long now = collectors.nowMicros();
+        long now = gcClients.nowMicros();
         long grace =
-                seen.stream()
+                responses.stream()
                                 .mapToLong(s -> s.status().orElseThrow().getGraceMillis())
                                 .max()
                                 .orElse(0)
                         * 1_000;
         List<UUID> gone = new ArrayList<>();
-        List<java.util.BitSet> held = seen.stream().map(Response::held).toList();
-        for (int i = 0; i < asked.size(); i++) {
-            UUID piece = asked.get(i).piece();
+        List<java.util.BitSet> held = responses.stream().map(Response::heldPieces).toList();
+        for (int i = 0; i < expiries.size(); i++) {
+            UUID piece = expiries.get(i).piece();
             int at = i;
             boolean absent =
-                    asked.get(i).isEverywhere()
+                    expiries.get(i).isEverywhere()
                             && held.stream().noneMatch(h -> h.get(at))
-                            && tombstones.isBuried(Site.LOCAL, piece)
-                            && (lookup.state().hasOneSite() || tombstones.isBuried(Site.DR, piece));
+                            && tombstones.hasTombstone(Site.LOCAL, piece)
+                            && (queries.state().hasOneSite()
+                                    || tombstones.hasTombstone(Site.DR, piece));
             if (!absent) {
-                absentSince.remove(piece);
-            } else if (now - absentSince.computeIfAbsent(piece, _ -> now) > grace) {
+                absentSinceMicros.remove(piece);
+            } else if (now - absentSinceMicros.computeIfAbsent(piece, _ -> now) > grace) {
                 gone.add(piece);
             }
         }
         List<UUID> some = gone.subList(0, Math.min(gone.size(), StateCommand.MAX_EXPIRING));
         if (!some.isEmpty()) {
-            log.submit(new StateCommand.ExpirySettled(some));
-            some.forEach(absentSince::remove);
-            tombstones.settled(some);
+            stateStore.submit(new StateCommand.ExpirySettled(some));
+            some.forEach(absentSinceMicros::remove);
+            tombstones.forget(some);
         }
     }
 
@@ -498,7 +507,7 @@ public final class GcCoordinator {
     /** Queries the stores and returns the status of garbage collection. */
     public GcView view() {
         try {
-            return view(look(List.of()));
+            return view(queryStores(List.of()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ApiException(
@@ -506,28 +515,31 @@ public final class GcCoordinator {
         }
     }
 
-    private GcView view(List<Response> seen) throws InterruptedException {
-        return report.view(seen, holdings(StateQueries.in(log.state())), !guard.pause().isZero());
+    private GcView view(List<Response> responses) throws InterruptedException {
+        return reporter.view(
+                responses,
+                querySurvivingCopies(StateQueries.of(stateStore.state())),
+                !clockJumpDetector.remainingPause().isZero());
     }
 
     /** Resumes expiry after a clock jump. */
     public GcView confirmClock() {
-        guard.confirm();
+        clockJumpDetector.confirmClock();
         return view();
     }
 
-    public RetentionView retention() {
-        return retention(log.state(), Duration.ZERO);
+    public RetentionView retentionView() {
+        return retentionView(stateStore.state(), Duration.ZERO);
     }
 
     /** Previews what retention would decide for the given state after {@code ahead}, if nothing else changed. */
-    public RetentionView retention(ClusterState record, Duration ahead) {
+    public RetentionView retentionView(ClusterState state, Duration ahead) {
         try {
             return retention.view(
-                    StateQueries.in(record),
-                    collectors.nowMicros() + micros(ahead),
-                    clockTrusted(look(List.of())),
-                    this::holding);
+                    StateQueries.of(state),
+                    gcClients.nowMicros() + micros(ahead),
+                    isClockTrusted(queryStores(List.of())),
+                    this::piecesStoredAt);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ApiException(
@@ -535,24 +547,25 @@ public final class GcCoordinator {
         }
     }
 
-    public GcView abandon(Requests.Abandon request) {
+    public GcView abandonSite(Requests.Abandon request) {
         Site lost;
         try {
             lost = Site.ofWord(request.site());
         } catch (FormatException e) {
             throw new ApiException(ApiException.Kind.USAGE, String.valueOf(e.getMessage()), "");
         }
-        boolean answers = watch.of(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
+        boolean answers =
+                peerMonitor.membersAt(lost).stream().anyMatch(PeerMonitor.PeerStatus::reachable);
         if (answers && lost != site) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused to abandon site " + lost.word() + ": a node of it answers",
                     "Only a site that is permanently lost is abandoned; see: holdfast status",
-                    log.state().epoch().toString(),
+                    stateStore.state().epoch().toString(),
                     null,
                     null);
         }
-        log.submit(
+        stateStore.submit(
                 new StateCommand.AbandonSite(
                         lost,
                         Optional.ofNullable(request.operator()).orElse("operator"),
@@ -565,20 +578,25 @@ public final class GcCoordinator {
     /** Explains for each store what garbage collection would keep or delete, and why. */
     public GcPlanView plan() {
         try {
-            List<Response> seen = look(List.of());
-            StateQueries lookup = StateQueries.in(log.state());
-            SurvivingCopyProof holdings = holdings(lookup);
-            boolean lasting = isLasting(lookup.state());
-            if (lasting) {
-                tombstones.look(lookup, lookup.state().expiries());
+            List<Response> responses = queryStores(List.of());
+            StateQueries queries = StateQueries.of(stateStore.state());
+            SurvivingCopyProof proof = querySurvivingCopies(queries);
+            boolean irreversible = areExpiriesIrreversible(queries.state());
+            if (irreversible) {
+                tombstones.refresh(queries, queries.state().expiries());
             }
-            OptionalLong skew = standings.skew(lookup.state(), seen);
-            List<RetentionService.Decisions> ruled =
-                    retention.rule(
-                            lookup, collectors.nowMicros(), clockTrusted(seen), this::holding);
+            OptionalLong skew = preconditions.clockSkewMillis(queries.state(), responses);
+            List<RetentionService.Decisions> decisions =
+                    retention.evaluate(
+                            queries,
+                            gcClients.nowMicros(),
+                            isClockTrusted(responses),
+                            this::piecesStoredAt);
             List<GcPlanView.Store> stores = new ArrayList<>();
-            for (Response store : seen) {
-                stores.add(report.plan(lookup, store, holdings, ruled, lasting, skew.orElse(0)));
+            for (Response store : responses) {
+                stores.add(
+                        reporter.plan(
+                                queries, store, proof, decisions, irreversible, skew.orElse(0)));
             }
             return new GcPlanView(stores);
         } catch (InterruptedException e) {

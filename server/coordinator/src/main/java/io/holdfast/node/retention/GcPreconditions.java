@@ -26,22 +26,23 @@ import java.util.TreeSet;
 final class GcPreconditions {
 
     private final Site site;
-    private final PeerMonitor watch;
-    private final StoreGcClients collectors;
-    private final Duration delay;
+    private final PeerMonitor peerMonitor;
+    private final StoreGcClients gcClients;
+    private final Duration abandonDelay;
 
     /** @param abandonDelay how long after an operator abandons a site it counts as lost */
-    GcPreconditions(Site site, PeerMonitor watch, StoreGcClients collectors, Duration delay) {
+    GcPreconditions(
+            Site site, PeerMonitor peerMonitor, StoreGcClients gcClients, Duration abandonDelay) {
         this.site = site;
-        this.watch = watch;
-        this.collectors = collectors;
-        this.delay = delay;
+        this.peerMonitor = peerMonitor;
+        this.gcClients = gcClients;
+        this.abandonDelay = abandonDelay;
     }
 
     /** What the leader knows of a store's site. */
-    GcStanding standing(StateQueries lookup, StoreGcClients.Store store) {
-        ClusterState state = lookup.state();
-        boolean alone = abandoned(state).isPresent() || noOtherSite(state);
+    GcStanding standing(StateQueries queries, StoreGcClients.Store store) {
+        ClusterState state = queries.state();
+        boolean alone = abandonedSite(state).isPresent() || hasNoOtherSite(state);
         String role = role(state, store);
         Set<String> pins = new TreeSet<>();
         if (state.draining().isPresent()) {
@@ -63,22 +64,22 @@ final class GcPreconditions {
                 .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
                 .setRole(role)
                 .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
-                .setForced(state.forcedMicros() != 0 && abandoned(state).isEmpty())
+                .setForced(state.forcedMicros() != 0 && abandonedSite(state).isEmpty())
                 .addAllPins(pins)
                 .build();
     }
 
-    OptionalLong skew(ClusterState state, List<Response> seen) {
+    OptionalLong clockSkewMillis(ClusterState state, List<Response> responses) {
         return StoreGcClients.skewMillis(
-                seen.stream()
-                        .filter(one -> one.reachable() || !isTakenOut(state, one.store()))
+                responses.stream()
+                        .filter(one -> one.reachable() || !isLeavingPool(state, one.store()))
                         .toList(),
-                abandoned(state).map(AbandonedSite::site));
+                abandonedSite(state).map(AbandonedSite::site));
     }
 
     /** Expiry must not wait for the clock of a member that is being removed: a lost one leaves only after its backups expire. */
-    private static boolean isTakenOut(ClusterState state, StoreGcClients.Store store) {
-        return PoolQueries.at(state, store.name())
+    private static boolean isLeavingPool(ClusterState state, StoreGcClients.Store store) {
+        return PoolQueries.poolAt(state, store.name())
                 .filter(pool ->
                         pool.goal().members().stream()
                                 .noneMatch(member -> member.endpoint().equals(store.endpoint())))
@@ -86,12 +87,13 @@ final class GcPreconditions {
     }
 
     /** Returns the abandoned site once the delay is over. Until then the site may reappear, which cancels the declaration. */
-    Optional<AbandonedSite> abandoned(ClusterState state) {
+    Optional<AbandonedSite> abandonedSite(ClusterState state) {
         return state.abandoned()
-                .filter(a -> collectors.nowMicros() - a.timeMicros() >= delay.toMillis() * 1_000);
+                .filter(a ->
+                        gcClients.nowMicros() - a.timeMicros() >= abandonDelay.toMillis() * 1_000);
     }
 
-    boolean noOtherSite(ClusterState state) {
+    boolean hasNoOtherSite(ClusterState state) {
         return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
     }
 
@@ -101,7 +103,9 @@ final class GcPreconditions {
             return state.draining().isPresent() ? "DRAINING" : "ACTIVE";
         }
         List<PeerMonitor.PeerStatus> nodes =
-                watch.of(store.site()).stream().filter(PeerMonitor.PeerStatus::reachable).toList();
+                peerMonitor.membersAt(store.site()).stream()
+                        .filter(PeerMonitor.PeerStatus::reachable)
+                        .toList();
         if (nodes.isEmpty()) {
             return "SILENT";
         }
@@ -121,17 +125,17 @@ final class GcPreconditions {
 
     /** Returns the recorded time out of sync, or the time since the last contact if that is longer. */
     private long outOfSyncMillis(ClusterState state) {
-        long now = collectors.nowMicros();
+        long now = gcClients.nowMicros();
         long recorded =
                 state.repl().mode() == ReplicationStatus.Mode.SYNC
                         ? 0
                         : now - state.repl().sinceMicros();
-        long silent = now - watch.lastContactMicros().orElse(0L);
+        long silent = now - peerMonitor.lastContactMicros().orElse(0L);
         return Math.max(recorded, silent) / 1_000;
     }
 
     /** Why a sweep would be refused, as far as leader and store know now. */
-    static List<String> freezes(GcStanding standing, CollectorStatusReply status) {
+    static List<String> freezeReasons(GcStanding standing, CollectorStatusReply status) {
         List<String> reasons = new ArrayList<>();
         if (!standing.getSettled()) {
             reasons.add(

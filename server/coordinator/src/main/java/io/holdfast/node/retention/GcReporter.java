@@ -39,44 +39,44 @@ import org.jspecify.annotations.Nullable;
 /** Reports the status of garbage collection and what it would delete. Changes nothing. Thread-safe. */
 final class GcReporter {
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
     private final TombstoneWriter tombstones;
-    private final StoreGcClients collectors;
-    private final GcPreconditions standings;
+    private final StoreGcClients gcClients;
+    private final GcPreconditions preconditions;
 
     GcReporter(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
             TombstoneWriter tombstones,
-            StoreGcClients collectors,
-            GcPreconditions standings) {
-        this.log = log;
-        this.peers = peers;
+            StoreGcClients gcClients,
+            GcPreconditions preconditions) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
         this.tombstones = tombstones;
-        this.collectors = collectors;
-        this.standings = standings;
+        this.gcClients = gcClients;
+        this.preconditions = preconditions;
     }
 
     /** What each store has marked, and what deletion waits for. */
-    GcView view(List<Response> seen, SurvivingCopyProof holdings, boolean clockJumped) {
-        StateQueries lookup = holdings.lookup();
-        ClusterState state = lookup.state();
+    GcView view(List<Response> responses, SurvivingCopyProof proof, boolean clockJumped) {
+        StateQueries queries = proof.queries();
+        ClusterState state = queries.state();
         List<String> waits = new ArrayList<>();
         if (clockJumped) {
             waits.add(
                     "the clock has jumped ahead: nothing expires or is deleted. Correct it; if it is right: holdfast retention confirm-clock");
         }
-        OptionalLong skew = standings.skew(state, seen);
+        OptionalLong skew = preconditions.clockSkewMillis(state, responses);
         if (skew.isEmpty()) {
             waits.add("a store does not answer: its clock is not known, so nothing expires");
         } else if (skew.getAsLong() >= StoreGcClients.MAX_SKEW.toMillis()) {
             waits.add("clocks disagree by " + skew.getAsLong() / 1_000 + " s: nothing expires");
         }
         if (!state.expiries().isEmpty()
-                && standings.abandoned(state).isEmpty()
-                && !standings.noOtherSite(state)
-                && log.protectedIndex() < log.appliedIndex()
+                && preconditions.abandonedSite(state).isEmpty()
+                && !preconditions.hasNoOtherSite(state)
+                && stateStore.protectedIndex() < stateStore.appliedIndex()
                 && state.repl().mode() != ReplicationStatus.Mode.SYNC) {
             waits.add("the other site has not acknowledged the expiries: nothing is marked");
         }
@@ -86,7 +86,7 @@ final class GcReporter {
                     kept
                             + " backups are kept by one site alone, the maximum: others stay at both sites");
         }
-        int nowhere = holdings.nowhere();
+        int nowhere = proof.countMissingEverywhere();
         if (nowhere > 0) {
             waits.add(
                     nowhere
@@ -96,7 +96,7 @@ final class GcReporter {
                             + ": look for a storage that lost its disk (holdfast storage list)");
         }
         return new GcView(
-                seen.stream().map(s -> view(lookup, s)).toList(),
+                responses.stream().map(s -> view(queries, s)).toList(),
                 state.gcRuns().stream().map(GcReporter::view).toList(),
                 state.expiries().size() - kept,
                 state.holds().size(),
@@ -105,9 +105,9 @@ final class GcReporter {
                 waits);
     }
 
-    private GcView.Store view(StateQueries lookup, Response seen) {
+    private GcView.Store view(StateQueries queries, Response seen) {
         String site = seen.store().site().word();
-        String storage = seen.store().recorded().toString();
+        String storage = seen.store().recordedAddress().toString();
         String endpoint = seen.store().endpoint().toString();
         if (!seen.reachable()) {
             return new GcView.Store(
@@ -123,7 +123,8 @@ final class GcReporter {
                 status.getGraceMillis() / 1_000,
                 status.getSessions(),
                 status.getRunsList().stream().map(GcReporter::view).toList(),
-                GcPreconditions.freezes(standings.standing(lookup, seen.store()), status));
+                GcPreconditions.freezeReasons(
+                        preconditions.standing(queries, seen.store()), status));
     }
 
     private static GcView.Mark view(FossilRun run) {
@@ -155,22 +156,22 @@ final class GcReporter {
 
     /** Asks one store what it would keep or delete, and why. */
     GcPlanView.Store plan(
-            StateQueries lookup,
-            Response seen,
-            SurvivingCopyProof holdings,
-            List<RetentionService.Decisions> ruled,
-            boolean lasting,
-            long skew) {
-        var store = seen.store();
+            StateQueries queries,
+            Response response,
+            SurvivingCopyProof proof,
+            List<RetentionService.Decisions> decisions,
+            boolean irreversible,
+            long skewMillis) {
+        var store = response.store();
         String site = store.site().word();
-        String storage = store.recorded().toString();
-        if (!seen.reachable()) {
+        String storage = store.recordedAddress().toString();
+        if (!response.reachable()) {
             return new GcPlanView.Store(
-                    site, storage, seen.problem(), 0, 0, List.of(), List.of(), null);
+                    site, storage, response.problem(), 0, 0, List.of(), List.of(), null);
         }
         Map<ExpiredPieceRules, List<ChunkId>> fates = new LinkedHashMap<>();
         Map<UUID, String> reasons = new HashMap<>();
-        for (RetentionService.Decisions one : ruled) {
+        for (RetentionService.Decisions one : decisions) {
             RetentionPlan.Verdict verdict = one.verdict().at(store.site());
             if (verdict.action() != RetentionPlan.Action.GONE) {
                 fates.computeIfAbsent(
@@ -179,24 +180,24 @@ final class GcReporter {
                 reasons.put(one.row().piece(), verdict.reason());
             }
         }
-        Set<UUID> elsewhere = holdings.ofCounterpart(store);
-        for (ExpiredPiece expiry : lookup.state().expiries()) {
+        Set<UUID> elsewhere = proof.heldByCounterparts(store);
+        for (ExpiredPiece expiry : queries.state().expiries()) {
             if (expiry.isAt(store.site())) {
                 ExpiredPieceRules fate =
-                        holdings.fate(
+                        proof.decide(
                                 store,
                                 expiry,
                                 elsewhere,
-                                piece -> tombstones.isBuried(store.site(), piece),
-                                lasting);
+                                piece -> tombstones.hasTombstone(store.site(), piece),
+                                irreversible);
                 fates.computeIfAbsent(fate, _ -> new ArrayList<>()).add(expiry.header());
-                reasons.put(expiry.piece(), fate.kind() + ": " + expiry.reason());
+                reasons.put(expiry.piece(), fate.reason() + ": " + expiry.reason());
             }
         }
         ExplainRequest.Builder request =
                 ExplainRequest.newBuilder()
-                        .setOrder(collectors.order(skew))
-                        .setStanding(standings.standing(lookup, store))
+                        .setOrder(gcClients.newOrder(skewMillis))
+                        .setStanding(preconditions.standing(queries, store))
                         .setUnknown(
                                 FateGroup.newBuilder()
                                         .setStays(true)
@@ -204,17 +205,18 @@ final class GcReporter {
                                                 "no catalog lists it: its job has only just ended,"
                                                         + " or only the other site knows it;"
                                                         + " else see: holdfast catalog rebuild --help"));
-        EndedJobPieces ended = StoreGcClients.ended(lookup.state(), collectors.nowMicros());
+        EndedJobPieces ended =
+                StoreGcClients.endedJobPieces(queries.state(), gcClients.nowMicros());
         request.addAllEnded(GcClient.proto(ended)).addAllRevoked(GcClient.revoked(ended));
         fates.forEach((fate, ids) ->
                 request.addGroups(
                         FateGroup.newBuilder()
                                 .setStays(fate.stays())
-                                .setReason(fate.kind())
+                                .setReason(fate.reason())
                                 .setIds(WireCodec.bytes(ids))));
         List<ExplainReply> lines = new ArrayList<>();
         try {
-            peers.collector(store.endpoint()).explain(request, lines::add);
+            rpcClients.gcClient(store.endpoint()).explain(request, lines::add);
         } catch (RemoteException e) {
             return new GcPlanView.Store(
                     site,

@@ -41,23 +41,23 @@ final class GcScheduler {
      * @param frozen whether a sweep would be refused, while marks should continue
      * @param marks the store's marks in the current epoch
      * @param grace the store's minimum time between a mark and its confirmation
-     * @param every the period
+     * @param period the period
      * @param lastMark leader's time of the newest mark that was tried
      * @param lastSweep leader's time of the newest sweep that was tried and deleted nothing
      */
-    static Step next(
+    static Step nextStep(
             long nowMicros,
             boolean working,
             boolean frozen,
             List<Fossils> marks,
             Duration grace,
-            Duration every,
+            Duration period,
             Optional<Long> lastMark,
             Optional<Long> lastSweep) {
         if (working) {
             return Step.NOTHING;
         }
-        boolean triedSweep = lastSweep.filter(at -> nowMicros - at < micros(every)).isPresent();
+        boolean triedSweep = lastSweep.filter(at -> nowMicros - at < micros(period)).isPresent();
         if (!frozen && !triedSweep && marks.stream().anyMatch(Fossils::confirmed)) {
             return Step.SWEEP;
         }
@@ -68,7 +68,7 @@ final class GcScheduler {
                 return Step.MARK;
             }
         }
-        boolean triedMark = lastMark.filter(at -> nowMicros - at < micros(every)).isPresent();
+        boolean triedMark = lastMark.filter(at -> nowMicros - at < micros(period)).isPresent();
         return triedMark ? Step.NOTHING : Step.MARK;
     }
 
@@ -76,8 +76,8 @@ final class GcScheduler {
      * Whether a frozen store may be marked again. It keeps {@link GcState#MAX_RUNS} marks, and the last is reserved for the
      * mark that precedes its sweep.
      */
-    static boolean leavesRoom(int marks) {
-        return marks < GcState.MAX_RUNS - 1;
+    static boolean canMarkAgain(int markCount) {
+        return markCount < GcState.MAX_RUNS - 1;
     }
 
     private static long micros(Duration duration) {

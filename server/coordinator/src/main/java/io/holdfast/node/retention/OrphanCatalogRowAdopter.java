@@ -37,50 +37,58 @@ final class OrphanCatalogRowAdopter {
      * Adopts the passive site's rows of revoked clients. Nothing waits for their replication, and a row without a job would
      * eventually count as protected. Skipped until a lost site has been reconciled.
      */
-    static void adoptPassive(RaftClusterStateStore log, NodeRpcClients peers) {
-        StateQueries lookup = StateQueries.in(log.state());
-        if (lookup.state().forcedMicros() != 0) {
+    static void adoptFromPassiveSite(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        if (queries.state().forcedMicros() != 0) {
             return;
         }
-        for (UUID client : new ReplicationWaitRules(lookup.state()).revokedClients()) {
+        for (UUID client : new ReplicationWaitRules(queries.state()).revokedClients()) {
             CatalogResponses<CatalogPiece> asked =
-                    CatalogResponses.passive(
-                            peers,
-                            lookup,
+                    CatalogResponses.queryPassiveSite(
+                            rpcClients,
+                            queries,
                             catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)));
             adopt(
-                    log,
-                    peers,
+                    stateStore,
+                    rpcClients,
                     asked.found(),
                     row ->
                             NodeRpcClients.storageAt(
-                                    lookup, row, lookup.state().epoch().site().peer()));
-            if (!asked.silent().isEmpty()) {
+                                    queries, row, queries.state().epoch().site().peer()));
+            if (!asked.failures().isEmpty()) {
                 return;
             }
         }
     }
 
     /** Adds the listed orphans to the cluster state, if their store still has them. */
-    static void adopt(RaftClusterStateStore log, NodeRpcClients peers, List<CatalogPiece> listed) {
-        StateQueries lookup = StateQueries.in(log.state());
-        adopt(log, peers, listed, row -> Optional.of(lookup.physical(row).endpoint()));
+    static void adopt(
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            List<CatalogPiece> listed) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        adopt(
+                stateStore,
+                rpcClients,
+                listed,
+                row -> Optional.of(queries.toPhysical(row).endpoint()));
     }
 
     private static void adopt(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
             List<CatalogPiece> listed,
             Function<Identifier, Optional<Endpoint>> stores) {
-        for (JobRecord job : unrecorded(log.state(), listed)) {
+        for (JobRecord job : unrecordedJobs(stateStore.state(), listed)) {
             try {
                 Optional<Endpoint> store =
                         stores.apply(Identifier.parse(job.row().orElseThrow().location()));
                 // This call also clears any GC marks on the piece.
                 if (store.isPresent()
-                        && peers.storage(store.get())
+                        && rpcClients
+                                .storage(store.get())
                                 .holds(job.id(), job.pieceHeader().orElseThrow())) {
-                    log.submit(new StateCommand.PieceRecovered(job, log.lineage()));
+                    stateStore.submit(new StateCommand.PieceRecovered(job, stateStore.lineage()));
                 } else {
                     LOG.warn(
                             "Backup {} is listed, and not in its store. See: holdfast expire --help",
@@ -96,7 +104,7 @@ final class OrphanCatalogRowAdopter {
     }
 
     /** Reconstructs the job records of listed pieces that the cluster state lacks. Pure. */
-    static List<JobRecord> unrecorded(ClusterState state, List<CatalogPiece> listed) {
+    static List<JobRecord> unrecordedJobs(ClusterState state, List<CatalogPiece> listed) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return listed.stream()
                 .filter(piece -> piece.forgotten().isEmpty())

@@ -44,24 +44,25 @@ final class OrphanPieceFinder {
      * @param unlisted pieces that no catalog of either site lists
      * @param passiveOnly rows of the passive site whose pieces no store of the active site has
      */
-    record Found(List<PieceHeader> frames, List<CatalogRow> elsewhere) {}
+    record Found(List<PieceHeader> unlisted, List<CatalogRow> passiveOnly) {}
 
     /** Searches the reachable stores. All catalogs of both sites must respond, since one may be new and incomplete. Blocks. */
-    static Found find(NodeRpcClients peers, StateQueries lookup, UUID client) {
-        Set<ChunkId> known = new HashSet<>(headers(CatalogResponses.pieces(peers, lookup).whole()));
-        Map<ChunkId, CatalogRow> elsewhere = new LinkedHashMap<>();
-        passive(peers, lookup, client).stream()
+    static Found find(NodeRpcClients rpcClients, StateQueries queries, UUID client) {
+        Set<ChunkId> known =
+                new HashSet<>(headers(CatalogResponses.pieces(rpcClients, queries).requireAll()));
+        Map<ChunkId, CatalogRow> passiveOnly = new LinkedHashMap<>();
+        listAtPassiveSite(rpcClients, queries, client).stream()
                 .map(CatalogPiece::row)
                 .filter(row -> known.add(row.header()))
-                .forEach(row -> elsewhere.put(row.header(), row));
+                .forEach(row -> passiveOnly.put(row.header(), row));
         List<PieceHeader> found = new ArrayList<>();
-        for (StoreGcClients.Store store : StoreGcClients.stores(lookup)) {
-            boolean active = store.site() == lookup.state().epoch().site();
+        for (StoreGcClients.Store store : StoreGcClients.stores(queries)) {
+            boolean active = store.site() == queries.state().epoch().site();
             try {
-                PoolMemberClient storage = peers.member(store.endpoint());
+                PoolMemberClient storage = rpcClients.poolMember(store.endpoint());
                 for (ChunkId id : storage.pieces()) {
                     if (active) {
-                        elsewhere.remove(id);
+                        passiveOnly.remove(id);
                     }
                     Optional<PieceHeader> piece =
                             known.contains(id) ? Optional.empty() : storage.piece(id);
@@ -73,20 +74,20 @@ final class OrphanPieceFinder {
                 LOG.warn(
                         "The backups at {} were not checked: {}", store.endpoint(), e.getMessage());
                 if (active) {
-                    elsewhere.clear();
+                    passiveOnly.clear();
                 }
             }
         }
-        return new Found(found, List.copyOf(elsewhere.values()));
+        return new Found(found, List.copyOf(passiveOnly.values()));
     }
 
-    private static List<CatalogPiece> passive(
-            NodeRpcClients peers, StateQueries lookup, UUID client) {
-        return CatalogResponses.passive(
-                        peers,
-                        lookup,
+    private static List<CatalogPiece> listAtPassiveSite(
+            NodeRpcClients rpcClients, StateQueries queries, UUID client) {
+        return CatalogResponses.queryPassiveSite(
+                        rpcClients,
+                        queries,
                         catalog -> catalog.listAll(CatalogFilter.all().ofClient(client)))
-                .whole();
+                .requireAll();
     }
 
     private static List<ChunkId> headers(List<CatalogPiece> listed) {
@@ -94,16 +95,16 @@ final class OrphanPieceFinder {
     }
 
     /** Returns the passive site's rows that can be expired: a revoked client's backups that were never protected. Pure. */
-    static List<CatalogRow> givenUp(
-            List<CatalogRow> elsewhere, ClusterState state, long nowMicros) {
+    static List<CatalogRow> expirablePassiveRows(
+            List<CatalogRow> passiveOnly, ClusterState state, long nowMicros) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
-        return elsewhere.stream()
+        return passiveOnly.stream()
                 .filter(row ->
                         RetentionService.jobOf(row.record())
                                 .flatMap(state::job)
                                 .filter(job -> job.isUnprotectedPiece() && !awaited.includes(job))
                                 .isPresent())
-                .filter(row -> nowMicros >= RetentionService.lockedUntil(row.record()))
+                .filter(row -> nowMicros >= RetentionService.lockedUntilMicros(row.record()))
                 .filter(row -> state.holdOn(row.piece(), row.record().client()).isEmpty())
                 .filter(row ->
                         state.ending(row.piece()).isEmpty() && state.expiry(row.piece()).isEmpty())
@@ -114,8 +115,10 @@ final class OrphanPieceFinder {
      * Returns the due pieces that may still expire. Cancels the expiry of an unlisted piece that a catalog or job now refers
      * to. While a catalog is unreachable, all unlisted pieces wait. Blocks.
      */
-    static List<StateCommand.Expiring> stillToEnd(
-            RaftClusterStateStore log, NodeRpcClients peers, List<StateCommand.Expiring> due) {
+    static List<StateCommand.Expiring> recheckDue(
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            List<StateCommand.Expiring> due) {
         Map<Boolean, List<StateCommand.Expiring>> unlisted =
                 due.stream()
                         .collect(
@@ -124,18 +127,22 @@ final class OrphanPieceFinder {
         List<StateCommand.Expiring> frames = unlisted.getOrDefault(true, List.of());
         List<StateCommand.Expiring> ending =
                 new ArrayList<>(unlisted.getOrDefault(false, List.of()));
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
         try {
             Set<ChunkId> known = new HashSet<>();
             for (UUID client :
                     frames.stream().map(StateCommand.Expiring::client).distinct().toList()) {
-                known.addAll(headers(CatalogResponses.pieces(peers, lookup, client).whole()));
-                known.addAll(headers(passive(peers, lookup, client)));
-                log.state().jobsOf(client).forEach(job -> job.pieceHeader().ifPresent(known::add));
+                known.addAll(
+                        headers(CatalogResponses.pieces(rpcClients, queries, client).requireAll()));
+                known.addAll(headers(listAtPassiveSite(rpcClients, queries, client)));
+                stateStore
+                        .state()
+                        .jobsOf(client)
+                        .forEach(job -> job.pieceHeader().ifPresent(known::add));
             }
             for (StateCommand.Expiring frame : frames) {
                 if (known.contains(frame.header())) {
-                    log.submit(
+                    stateStore.submit(
                             new StateCommand.TakeBack(
                                     List.of(frame.piece()),
                                     "retention",
@@ -148,7 +155,7 @@ final class OrphanPieceFinder {
             LOG.info("Backups that no catalog listed will expire later: {}", e.getMessage());
         }
         // An expiry may have been cancelled during the queries.
-        ClusterState now = log.state();
+        ClusterState now = stateStore.state();
         return ending.stream().filter(one -> now.ending(one.piece()).isPresent()).toList();
     }
 
@@ -158,12 +165,12 @@ final class OrphanPieceFinder {
      *
      * @param state must have been read after the pieces were found
      */
-    static List<StateCommand.Expiring> toEnd(
-            List<PieceHeader> found, ClusterState state, long nowMicros, String why) {
+    static List<StateCommand.Expiring> expirableOrphans(
+            List<PieceHeader> found, ClusterState state, long nowMicros, String reason) {
         return found.stream()
                 .filter(piece -> !piece.part() && state.job(piece.job()).isEmpty())
                 .filter(piece -> state.forcedMicros() == 0 || state.isForgotten(piece.job()))
-                .filter(piece -> nowMicros >= RetentionService.lockedUntil(piece.record()))
+                .filter(piece -> nowMicros >= RetentionService.lockedUntilMicros(piece.record()))
                 .filter(piece ->
                         state.holdOn(piece.record().piece(), piece.record().client()).isEmpty())
                 .map(piece ->
@@ -172,7 +179,7 @@ final class OrphanPieceFinder {
                                 piece.id(),
                                 piece.record().client(),
                                 Optional.empty(),
-                                why))
+                                reason))
                 .filter(one ->
                         state.ending(one.piece()).isEmpty() && state.expiry(one.piece()).isEmpty())
                 .toList();

@@ -16,31 +16,32 @@ import java.util.Optional;
  * after a recovery from a store, and after a forced failover until the lost site's changes are merged. Pure.
  */
 final class PostRecoveryExpiryPause {
-    private static final DerivedValueCache.Key<Boolean> AWAITS_REVIEW =
+    private static final DerivedValueCache.Key<Boolean> AWAITS_REVIEW_KEY =
             new DerivedValueCache.Key<>();
 
     private PostRecoveryExpiryPause() {}
 
     /** Returns when the pause ends; 0 if there is none. */
-    static long until(ClusterState state, Duration delay) {
+    static long endMicros(ClusterState state, Duration delay) {
         return awaitsReview(state)
                 ? Long.MAX_VALUE
-                : Math.max(afterRecovery(state, delay), afterFailover(state, delay));
+                : Math.max(
+                        endAfterRecoveryMicros(state, delay), endAfterFailoverMicros(state, delay));
     }
 
-    private static long afterRecovery(ClusterState state, Duration delay) {
+    private static long endAfterRecoveryMicros(ClusterState state, Duration delay) {
         return state.recoveredMicros() == 0
                 ? 0
                 : state.recoveredMicros() + delay.toMillis() * 1_000;
     }
 
     /** A replaced site has no report to hand over, and goes straight to CATCHUP. */
-    private static long afterFailover(ClusterState state, Duration delay) {
+    private static long endAfterFailoverMicros(ClusterState state, Duration delay) {
         if (state.forcedMicros() == 0
                 || state.hasOneSite()
                 || state.repl().mode() == ReplicationStatus.Mode.CATCHUP
-                || ReturnedSiteViews.forced(state)
-                        .filter(forced -> !ReturnedSiteViews.isComplete(state, forced))
+                || ReturnedSiteViews.lastForcedFailover(state)
+                        .filter(forced -> !ReturnedSiteViews.isHandoverComplete(state, forced))
                         .isEmpty()) {
             return 0;
         }
@@ -52,7 +53,7 @@ final class PostRecoveryExpiryPause {
     private static boolean awaitsReview(ClusterState state) {
         return state.derived()
                 .get(
-                        AWAITS_REVIEW,
+                        AWAITS_REVIEW_KEY,
                         () ->
                                 state.reports().stream()
                                         .filter(DivergenceReport::isOpen)
@@ -63,9 +64,9 @@ final class PostRecoveryExpiryPause {
     }
 
     /** Returns the postponed verdict during the pause; empty after it. */
-    static Optional<SiteRetentionPlan.Verdict> waiting(
+    static Optional<SiteRetentionPlan.Verdict> postpone(
             ClusterState state, Duration delay, long nowMicros, SiteRetentionPlan.Verdict verdict) {
-        long until = afterRecovery(state, delay);
+        long until = endAfterRecoveryMicros(state, delay);
         if (nowMicros < until) {
             return Optional.of(
                     verdict.waits(
@@ -73,7 +74,7 @@ final class PostRecoveryExpiryPause {
                                     + Moment.of(until),
                             "the cluster was recovered recently"));
         }
-        return nowMicros >= until(state, delay) || verdict.expires().isEmpty()
+        return nowMicros >= endMicros(state, delay) || verdict.expires().isEmpty()
                 ? Optional.empty()
                 : Optional.of(
                         verdict.waits(

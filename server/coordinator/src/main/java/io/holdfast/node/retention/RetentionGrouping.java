@@ -27,35 +27,37 @@ import java.util.UUID;
  * backup fully covers. Otherwise the last backups before a source was added would stay for ever. Not thread-safe.
  */
 final class RetentionGrouping {
-    private static final String UNCLEAN = "\nsuspect or bad";
-    private static final long MAX_TIE_MICROS = 100_000;
+    private static final String UNCLEAN_SUFFIX = "\nsuspect or bad";
+    private static final long MAX_TIEBREAK_MICROS = 100_000;
 
-    private final StateQueries lookup;
-    private final Map<UUID, BackupMarks> marks = new HashMap<>();
-    private final Map<UUID, MachinesInService> machines = new HashMap<>();
+    private final StateQueries queries;
+    private final Map<UUID, BackupMarks> marksByClient = new HashMap<>();
+    private final Map<UUID, MachinesInService> machinesByClient = new HashMap<>();
 
     /** For each client, the sources of each series of its regular backups. */
-    private final Map<UUID, Map<String, List<String>>> lists = new HashMap<>();
+    private final Map<UUID, Map<String, List<String>>> seriesSourcesByClient = new HashMap<>();
 
-    RetentionGrouping(StateQueries lookup, List<CatalogRecord> backups) {
-        this.lookup = lookup;
+    RetentionGrouping(StateQueries queries, List<CatalogRecord> backups) {
+        this.queries = queries;
         for (CatalogRecord backup : backups) {
             if (isRegular(backup)) {
-                lists.computeIfAbsent(backup.client(), _ -> new HashMap<>())
-                        .computeIfAbsent(RetentionService.series(backup), _ -> sources(backup));
+                seriesSourcesByClient
+                        .computeIfAbsent(backup.client(), _ -> new HashMap<>())
+                        .computeIfAbsent(RetentionService.seriesKey(backup), _ -> sources(backup));
             }
         }
     }
 
     BackupMarks marksOf(CatalogRecord backup) {
-        return marks.computeIfAbsent(backup.client(), id -> BackupMarks.of(lookup.state(), id));
+        return marksByClient.computeIfAbsent(
+                backup.client(), id -> BackupMarks.of(queries.state(), id));
     }
 
     /** Suspect, bad and unconfirmed backups have series of their own, so that they displace no other one. */
-    String series(CatalogRecord backup) {
-        return RetentionService.series(backup)
+    String seriesKey(CatalogRecord backup) {
+        return RetentionService.seriesKey(backup)
                 + (isConfirmed(backup) ? "" : unconfirmedSuffix(backup))
-                + (isClean(backup) ? "" : UNCLEAN);
+                + (isClean(backup) ? "" : UNCLEAN_SUFFIX);
     }
 
     /** Each machine has its own series, because the other machine's backups lack its changes. */
@@ -64,22 +66,22 @@ final class RetentionGrouping {
     }
 
     private MachinesInService machinesOf(CatalogRecord backup) {
-        return machines.computeIfAbsent(
-                backup.client(), id -> MachinesInService.of(lookup.state(), id));
+        return machinesByClient.computeIfAbsent(
+                backup.client(), id -> MachinesInService.of(queries.state(), id));
     }
 
     private boolean isConfirmed(CatalogRecord backup) {
-        return machinesOf(backup).unconfirmed(backup).isEmpty();
+        return machinesOf(backup).unconfirmedSources(backup).isEmpty();
     }
 
     /** Two backups of one WAL job have the same time. Adding a microsecond per second of WAL makes the longer one sort as newer. */
-    static long timeMicros(CatalogRecord backup) {
+    static long sortTimeMicros(CatalogRecord backup) {
         long seconds =
                 WalSource.coveredUntil(backup.optional()).getEpochSecond()
                         - backup.backupTimeMicros() / 1_000_000;
         return backup.backupTimeMicros()
                 + (WalSource.isOf(backup)
-                        ? Math.clamp(seconds, -MAX_TIE_MICROS, MAX_TIE_MICROS)
+                        ? Math.clamp(seconds, -MAX_TIEBREAK_MICROS, MAX_TIEBREAK_MICROS)
                         : 0);
     }
 
@@ -87,10 +89,11 @@ final class RetentionGrouping {
         return marksOf(backup).isCleanAt(backup.backupTimeMicros());
     }
 
-    Counting of(CatalogRecord backup) {
-        Optional<StateQueries.Client> client = lookup.client(backup.client());
-        Map<String, List<String>> others = lists.getOrDefault(backup.client(), Map.of());
-        Set<String> held = new HashSet<>();
+    Counting countingOf(CatalogRecord backup) {
+        Optional<StateQueries.Client> client = queries.client(backup.client());
+        Map<String, List<String>> others =
+                seriesSourcesByClient.getOrDefault(backup.client(), Map.of());
+        Set<String> coveredSeries = new HashSet<>();
         if (client.isPresent()
                 && others.size() > 1
                 && isRegular(backup)
@@ -99,39 +102,40 @@ final class RetentionGrouping {
             BackupRules rules = client.get().view().rules();
             List<String> own = sources(backup);
             others.forEach((series, sources) -> {
-                if (sources.stream().allMatch(source -> holds(own, source, rules))) {
-                    held.add(series);
+                if (sources.stream().allMatch(source -> covers(own, source, rules))) {
+                    coveredSeries.add(series);
                 }
             });
-            held.remove(RetentionService.series(backup));
+            coveredSeries.remove(RetentionService.seriesKey(backup));
         }
         if (isClean(backup) && isConfirmed(backup) && !machinesOf(backup).changes().isEmpty()) {
             // Otherwise a machine's last unconfirmed backups would stay for ever.
-            held.add(series(backup) + unconfirmedSuffix(backup));
+            coveredSeries.add(seriesKey(backup) + unconfirmedSuffix(backup));
         }
         if (isClean(backup) && !marksOf(backup).entries().isEmpty()) {
             // Otherwise the last bad backups would stay for ever.
-            List.copyOf(held).forEach(series -> held.add(series + UNCLEAN));
-            held.add(series(backup) + UNCLEAN);
+            List.copyOf(coveredSeries)
+                    .forEach(series -> coveredSeries.add(series + UNCLEAN_SUFFIX));
+            coveredSeries.add(seriesKey(backup) + UNCLEAN_SUFFIX);
         }
         return new Counting(
                 client.flatMap(this::zone),
-                held,
+                coveredSeries,
                 client.filter(this::locksUntilExpiry).isPresent()
-                        ? RetentionService.lockedUntil(backup)
+                        ? RetentionService.lockedUntilMicros(backup)
                         : 0);
     }
 
     private boolean locksUntilExpiry(StateQueries.Client client) {
         try {
-            return lookup.policy(client).lockUntilExpiry();
+            return queries.policy(client).lockUntilExpiry();
         } catch (ApiException e) {
             return false; // its policy is gone, so none of its backups expire
         }
     }
 
     /** A parent folder covers a source only if no exclude rule could omit it. */
-    private static boolean holds(List<String> sources, String source, BackupRules rules) {
+    private static boolean covers(List<String> sources, String source, BackupRules rules) {
         boolean takesAll =
                 rules.exclude().isEmpty()
                         && !rules.oneFileSystem()
@@ -159,7 +163,7 @@ final class RetentionGrouping {
 
     private Optional<ZoneId> zone(StateQueries.Client client) {
         try {
-            return lookup.schedule(client).map(ScheduleResource::zone);
+            return queries.schedule(client).map(ScheduleResource::zone);
         } catch (ApiException e) {
             return Optional.empty(); // its group is gone, so none of its backups expire
         }

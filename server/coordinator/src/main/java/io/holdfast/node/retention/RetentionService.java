@@ -58,12 +58,12 @@ import org.slf4j.LoggerFactory;
 public final class RetentionService {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionService.class);
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
-    private final Predicate<JobRecord> shown;
-    private final Duration delay;
-    private final UndeletePeriod notice;
+    private final Predicate<JobRecord> isShownProtected;
+    private final Duration undeleteDelay;
+    private final UndeletePeriod undeletePeriod;
     private final InstantSource clock;
 
     /**
@@ -72,18 +72,18 @@ public final class RetentionService {
      * @param noticePeriod the same for an expiry by policy
      */
     RetentionService(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            Predicate<JobRecord> shown,
-            Duration delay,
-            Duration notice,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            Predicate<JobRecord> isShownProtected,
+            Duration undeleteDelay,
+            Duration noticePeriod,
             InstantSource clock) {
-        this.notice = new UndeletePeriod(log, notice);
-        this.delay = delay;
+        this.undeletePeriod = new UndeletePeriod(stateStore, noticePeriod);
+        this.undeleteDelay = undeleteDelay;
         this.clock = clock;
-        this.log = log;
-        this.peers = peers;
-        this.shown = shown;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.isShownProtected = isShownProtected;
     }
 
     /** Whether the piece with this header has expired at a site. */
@@ -92,7 +92,7 @@ public final class RetentionService {
     }
 
     /** Whether a site's catalog may accept a row without its piece, because the piece has expired. */
-    public static boolean isListedWithout(
+    public static boolean acceptsRowWithoutPiece(
             ClusterState state, ChunkId header, Site site, String role) {
         return role.equals("STANDBY") && isExpired(state, header, site)
                 // A piece that only the passive site has: its tombstone is written here.
@@ -106,7 +106,7 @@ public final class RetentionService {
 
     /** Finds which pieces a site's stores currently hold completely. An unreachable store holds none. */
     interface Stores {
-        Set<UUID> holding(StateQueries lookup, Site site, List<CatalogRow> rows)
+        Set<UUID> piecesStoredAt(StateQueries queries, Site site, List<CatalogRow> rows)
                 throws InterruptedException;
     }
 
@@ -116,7 +116,7 @@ public final class RetentionService {
      * Returns the key of a backup's retention series: the client's backups of the same sources. Incomplete and imported backups
      * form separate series, so that they displace no regular backup.
      */
-    static String series(CatalogRecord record) {
+    static String seriesKey(CatalogRecord record) {
         boolean whole =
                 JobRecord.isWhole(record) && !record.optional().containsKey(JobRecord.LEFT_OUT);
         boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
@@ -134,18 +134,19 @@ public final class RetentionService {
     record Decisions(CatalogRow row, SiteRetentionPlan.Verdict verdict) {}
 
     /** Evaluates retention for all pieces in the active catalogs. A piece that only one site would keep is first verified there. */
-    List<Decisions> rule(StateQueries lookup, long nowMicros, boolean clockTrusted, Stores stores)
+    List<Decisions> evaluate(
+            StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
-        return rule(
-                lookup,
-                CatalogResponses.pieces(peers, lookup).whole(),
+        return evaluate(
+                queries,
+                CatalogResponses.pieces(rpcClients, queries).requireAll(),
                 nowMicros,
                 clockTrusted,
                 stores);
     }
 
-    private List<Decisions> rule(
-            StateQueries lookup,
+    private List<Decisions> evaluate(
+            StateQueries queries,
             List<CatalogPiece> catalogued,
             long nowMicros,
             boolean clockTrusted,
@@ -154,38 +155,38 @@ public final class RetentionService {
         Map<UUID, CatalogRow> rows = new HashMap<>();
         List<SiteRetentionPlan.Piece> pieces = new ArrayList<>();
         Map<UUID, StateQueries.SiteRetention> policies = new HashMap<>();
-        Set<UUID> lost = lookup.state().lostPieces();
-        RetentionGrouping counting =
+        Set<UUID> lost = queries.state().lostPieces();
+        RetentionGrouping grouping =
                 new RetentionGrouping(
-                        lookup, catalogued.stream().map(piece -> piece.row().record()).toList());
+                        queries, catalogued.stream().map(piece -> piece.row().record()).toList());
         for (CatalogPiece piece : catalogued) {
             CatalogRecord record = piece.row().record();
             rows.put(piece.row().piece(), piece.row());
             StateQueries.SiteRetention keeping =
-                    policies.computeIfAbsent(record.client(), lookup::keeping);
+                    policies.computeIfAbsent(record.client(), queries::retentionOf);
             pieces.add(
                     new SiteRetentionPlan.Piece(
                             record.piece(),
-                            counting.series(record),
-                            RetentionGrouping.timeMicros(record),
+                            grouping.seriesKey(record),
+                            RetentionGrouping.sortTimeMicros(record),
                             keeping.local(),
                             keeping.dr(),
-                            keeping.drMayGoFirst(),
-                            lookup.state().holdOn(record.piece(), record.client()).isPresent(),
+                            keeping.drMayExpireFirst(),
+                            queries.state().holdOn(record.piece(), record.client()).isPresent(),
                             jobOf(record).filter(lost::contains).isEmpty(),
-                            jobOf(record).filter(id -> isProtected(lookup, id)).isPresent(),
-                            expiredAt(lookup.state().expiry(record.piece())),
-                            counting.of(record)));
+                            jobOf(record).filter(id -> isProtected(queries, id)).isPresent(),
+                            expiredAt(queries.state().expiry(record.piece())),
+                            grouping.countingOf(record)));
         }
         SiteRetentionPlan plan =
                 plan(
                         pieces,
                         nowMicros,
                         clockTrusted,
-                        lookup.state().epoch().site(),
+                        queries.state().epoch().site(),
                         (site, alone) ->
-                                stores.holding(
-                                        lookup,
+                                stores.piecesStoredAt(
+                                        queries,
                                         site,
                                         alone.stream()
                                                 .map(id ->
@@ -197,24 +198,26 @@ public final class RetentionService {
                 .map(v -> {
                     CatalogRow row = java.util.Objects.requireNonNull(rows.get(v.piece().id()));
                     long since =
-                            changed.computeIfAbsent(row.record().client(), lookup::ruledMicros);
+                            changed.computeIfAbsent(
+                                    row.record().client(), queries::retentionChangedMicros);
                     return new Decisions(
                             row,
-                            PostRecoveryExpiryPause.waiting(lookup.state(), delay, nowMicros, v)
+                            PostRecoveryExpiryPause.postpone(
+                                            queries.state(), undeleteDelay, nowMicros, v)
                                     .orElseGet(() ->
                                             ExpiryPostponement.apply(
                                                     row.record(),
-                                                    counting.marksOf(row.record()),
+                                                    grouping.marksOf(row.record()),
                                                     v,
                                                     since,
-                                                    delay,
+                                                    undeleteDelay,
                                                     nowMicros)));
                 })
                 .toList();
     }
 
     /** Returns when a backup's lock ends by the leader's clock; 0 without a lock. Each store also enforces the lock itself. */
-    static long lockedUntil(CatalogRecord record) {
+    static long lockedUntilMicros(CatalogRecord record) {
         Duration lock = PolicyResource.lock(record.optional());
         return lock.isZero() ? 0 : record.backupTimeMicros() + micros(lock);
     }
@@ -229,7 +232,7 @@ public final class RetentionService {
 
     /** Finds which of the given pieces a site's stores hold completely. */
     interface Proofs {
-        Set<UUID> holding(Site site, List<UUID> pieces) throws InterruptedException;
+        Set<UUID> piecesStoredAt(Site site, List<UUID> pieces) throws InterruptedException;
     }
 
     /**
@@ -259,7 +262,7 @@ public final class RetentionService {
                                 .toList();
                 if (!alone.isEmpty()) {
                     lacking.addAll(alone);
-                    lacking.removeAll(proofs.holding(site, alone));
+                    lacking.removeAll(proofs.piecesStoredAt(site, alone));
                 }
             }
             if (lacking.isEmpty()) {
@@ -270,8 +273,8 @@ public final class RetentionService {
     }
 
     /** Whether a job's piece is DR_PROTECTED. True for a dropped job, for which only the check of the stores applies. */
-    private boolean isProtected(StateQueries lookup, UUID job) {
-        return lookup.state().job(job).map(shown::test).orElse(true);
+    private boolean isProtected(StateQueries queries, UUID job) {
+        return queries.state().job(job).map(isShownProtected::test).orElse(true);
     }
 
     private static Set<Site> expiredAt(Optional<ExpiredPiece> expiry) {
@@ -280,29 +283,35 @@ public final class RetentionService {
     }
 
     static Optional<UUID> jobOf(CatalogRecord record) {
-        return Optional.ofNullable(record.optional().get("job")).flatMap(StateQueries::uuid);
+        return Optional.ofNullable(record.optional().get("job")).flatMap(StateQueries::parseUuid);
     }
 
     /** Executes the pending expiries and releases that are due. A piece that has since been put on hold keeps waiting. */
-    void endDue(long nowMicros) {
-        ClusterState state = log.state();
+    void executePendingExpiries(long nowMicros) {
+        ClusterState state = stateStore.state();
         Map<String, List<StateCommand.Expiring>> pieces = new TreeMap<>();
-        for (PendingExpiry ending : state.endings()) {
-            if (UndeletePeriod.isOne(ending)
-                    || Math.max(ending.dueMicros(), PostRecoveryExpiryPause.until(state, delay))
+        for (PendingExpiry pending : state.endings()) {
+            if (UndeletePeriod.isFromRetention(pending)
+                    || Math.max(
+                                    pending.dueMicros(),
+                                    PostRecoveryExpiryPause.endMicros(state, undeleteDelay))
                             > nowMicros) {
                 continue;
             }
-            if (ending.piece().isEmpty()) {
-                log.submit(
-                        new StateCommand.HoldRelease(ending.id(), ending.who(), ending.reason()));
-            } else if (state.holdOn(ending.id(), ending.piece().get().client()).isEmpty()) {
-                pieces.computeIfAbsent(ending.who(), _ -> new ArrayList<>())
-                        .add(ending.piece().get());
+            if (pending.piece().isEmpty()) {
+                stateStore.submit(
+                        new StateCommand.HoldRelease(
+                                pending.id(), pending.who(), pending.reason()));
+            } else if (state.holdOn(pending.id(), pending.piece().get().client()).isEmpty()) {
+                pieces.computeIfAbsent(pending.who(), _ -> new ArrayList<>())
+                        .add(pending.piece().get());
             }
         }
-        pieces.forEach((who, all) ->
-                submit(OrphanPieceFinder.stillToEnd(log, peers, all), who, Optional.empty()));
+        pieces.forEach((operator, all) ->
+                submitExpiries(
+                        OrphanPieceFinder.recheckDue(stateStore, rpcClients, all),
+                        operator,
+                        Optional.empty()));
     }
 
     /**
@@ -311,11 +320,13 @@ public final class RetentionService {
      * @return how many expired, at one site or both
      */
     int expireDue(long nowMicros, boolean clockTrusted, Stores stores) throws InterruptedException {
-        OrphanCatalogRowAdopter.adoptPassive(log, peers);
+        OrphanCatalogRowAdopter.adoptFromPassiveSite(stateStore, rpcClients);
         int count = 0;
         // Skipping an unreachable catalog is safe: unseen pieces displace none, so retention keeps
         // more.
-        var parts = CatalogResponses.piecesInParts(peers, StateQueries.in(log.state()), 20_000);
+        var parts =
+                CatalogResponses.piecesInBatches(
+                        rpcClients, StateQueries.of(stateStore.state()), 20_000);
         while (parts.hasNext()) {
             count += expireDue(parts.next(), nowMicros, clockTrusted, stores);
         }
@@ -323,13 +334,13 @@ public final class RetentionService {
     }
 
     private int expireDue(
-            List<CatalogPiece> seen, long nowMicros, boolean clockTrusted, Stores stores)
+            List<CatalogPiece> pieces, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
         Map<Optional<Site>, List<StateCommand.Expiring>> due = new HashMap<>();
-        OrphanCatalogRowAdopter.adopt(log, peers, seen);
+        OrphanCatalogRowAdopter.adopt(stateStore, rpcClients, pieces);
         List<UUID> kept = new ArrayList<>();
-        for (Decisions one : rule(lookup, seen, nowMicros, clockTrusted, stores)) {
+        for (Decisions one : evaluate(queries, pieces, nowMicros, clockTrusted, stores)) {
             if (!one.verdict().keeps().isEmpty()) {
                 kept.add(one.row().piece());
             }
@@ -341,21 +352,24 @@ public final class RetentionService {
                                 : expires.stream().findFirst();
                 String reason = one.verdict().at(expires.iterator().next()).reason();
                 due.computeIfAbsent(onlyAt, _ -> new ArrayList<>())
-                        .add(expiring(one.row(), reason));
+                        .add(toExpiring(one.row(), reason));
             }
         }
-        long room =
+        long remaining =
                 ClusterState.MAX_KEPT_ELSEWHERE
-                        - lookup.state().expiries().stream().filter(e -> !e.isEverywhere()).count();
-        notice.withdraw(kept);
+                        - queries.state().expiries().stream()
+                                .filter(e -> !e.isEverywhere())
+                                .count();
+        undeletePeriod.cancelExpiries(kept);
         int count =
-                propose(
-                        notice.announce(
+                expireByPolicy(
+                        undeletePeriod.scheduleExpiries(
                                 due.getOrDefault(Optional.<Site>empty(), List.of()), nowMicros),
                         Optional.empty());
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             List<StateCommand.Expiring> there = due.getOrDefault(Optional.of(site), List.of());
-            List<StateCommand.Expiring> some = there.subList(0, Math.clamp(room, 0, there.size()));
+            List<StateCommand.Expiring> some =
+                    there.subList(0, Math.clamp(remaining, 0, there.size()));
             if (some.size() < there.size()) {
                 LOG.warn(
                         "{} backups stay at site {}: at most {} may be kept by one site alone",
@@ -363,22 +377,23 @@ public final class RetentionService {
                         site.word(),
                         ClusterState.MAX_KEPT_ELSEWHERE);
             }
-            room -= some.size();
-            count += propose(some, Optional.of(site));
+            remaining -= some.size();
+            count += expireByPolicy(some, Optional.of(site));
         }
         return count;
     }
 
-    private void submit(List<StateCommand.Expiring> due, String who, Optional<Site> onlyAt) {
+    private void submitExpiries(
+            List<StateCommand.Expiring> due, String operator, Optional<Site> onlyAt) {
         for (int from = 0; from < due.size(); from += StateCommand.MAX_EXPIRING) {
             List<StateCommand.Expiring> some =
                     due.subList(from, Math.min(due.size(), from + StateCommand.MAX_EXPIRING));
-            log.submit(new StateCommand.Expire(some, who, onlyAt));
+            stateStore.submit(new StateCommand.Expire(some, operator, onlyAt));
         }
     }
 
-    private int propose(List<StateCommand.Expiring> due, Optional<Site> onlyAt) {
-        submit(due, "retention", onlyAt);
+    private int expireByPolicy(List<StateCommand.Expiring> due, Optional<Site> onlyAt) {
+        submitExpiries(due, "retention", onlyAt);
         if (!due.isEmpty()) {
             LOG.info(
                     "Retention expires {} backups{}",
@@ -388,23 +403,23 @@ public final class RetentionService {
         return due.size();
     }
 
-    private static StateCommand.Expiring expiring(CatalogRow row, String reason) {
+    private static StateCommand.Expiring toExpiring(CatalogRow row, String reason) {
         return new StateCommand.Expiring(
                 row.piece(), row.header(), row.record().client(), jobOf(row.record()), reason);
     }
 
-    RetentionView view(StateQueries lookup, long nowMicros, boolean clockTrusted, Stores stores)
+    RetentionView view(StateQueries queries, long nowMicros, boolean clockTrusted, Stores stores)
             throws InterruptedException {
         Map<String, Integer> clients = new HashMap<>();
-        for (StateQueries.Client client : lookup.clients()) {
+        for (StateQueries.Client client : queries.clients()) {
             try {
-                clients.merge(lookup.policy(client).name(), 1, Integer::sum);
+                clients.merge(queries.policy(client).name(), 1, Integer::sum);
             } catch (ApiException e) {
                 LOG.debug("Client {} has no policy: {}", client.id(), e.getMessage());
             }
         }
         return new RetentionView(
-                lookup.state().resources(Resource.Type.POLICY).stream()
+                queries.state().resources(Resource.Type.POLICY).stream()
                         .map(r -> PolicyResource.of(r.resource()))
                         .map(p ->
                                 new RetentionView.Policy(
@@ -414,35 +429,35 @@ public final class RetentionService {
                                         p.retentionAt(Site.DR).toString(),
                                         p.drMayExpireFirst()))
                         .toList(),
-                rule(lookup, nowMicros, clockTrusted, stores).stream()
+                evaluate(queries, nowMicros, clockTrusted, stores).stream()
                         .map(r ->
                                 new RetentionView.Piece(
                                         r.row().piece(),
-                                        ClientNames.of(lookup.state(), r.row().record()),
+                                        ClientNames.currentName(queries.state(), r.row().record()),
                                         r.row().record().dataPiece(),
                                         Moment.of(r.row().record().backupTimeMicros()),
                                         r.verdict().action().name(),
                                         reason(
-                                                ending(lookup.state(), r.row()),
+                                                pendingExpiry(queries.state(), r.row()),
                                                 r.verdict().reason()),
                                         sites(r.verdict())))
                         .toList());
     }
 
     /** Returns a piece's pending expiry; empty while it is on hold. */
-    private static Optional<PendingExpiry> ending(ClusterState state, CatalogRow row) {
+    private static Optional<PendingExpiry> pendingExpiry(ClusterState state, CatalogRow row) {
         return state.ending(row.piece())
                 .filter(_ -> state.holdOn(row.piece(), row.record().client()).isEmpty());
     }
 
     /** Returns the reason to display: a pending expiry takes precedence over the policy's reason. */
-    static String reason(Optional<PendingExpiry> ending, String ruled) {
-        return ending.map(e ->
+    static String reason(Optional<PendingExpiry> pending, String policyReason) {
+        return pending.map(e ->
                         e.reason()
                                 + "; it expires at "
                                 + Moment.of(e.dueMicros())
                                 + ", unless that is undone")
-                .orElse(ruled);
+                .orElse(policyReason);
     }
 
     private static List<RetentionView.AtSite> sites(SiteRetentionPlan.Verdict verdict) {
@@ -458,36 +473,38 @@ public final class RetentionService {
     // Manual expiry
 
     public List<ExpiryView> expire(Requests.Expire request) {
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
         String reason = Optional.ofNullable(request.reason()).orElse("");
         List<StateCommand.Expiring> pieces = new ArrayList<>();
         String why = "expired manually" + (reason.isEmpty() ? "" : ": " + reason);
         for (UUID piece : request.pieces()) {
-            CatalogRow row = row(lookup, piece);
-            if (nowMicros() < lockedUntil(row.record())) {
+            CatalogRow row = findRow(queries, piece);
+            if (nowMicros() < lockedUntilMicros(row.record())) {
                 throw new ApiException(
                         ApiException.Kind.REFUSED,
                         "Refused to expire backup "
                                 + piece
                                 + ": it is locked until "
-                                + Moment.of(lockedUntil(row.record())),
+                                + Moment.of(lockedUntilMicros(row.record())),
                         "It cannot be expired before then");
             }
-            pieces.add(expiring(row, why));
+            pieces.add(toExpiring(row, why));
         }
         String client = request.unlistedOf();
         if (client != null) {
             OrphanPieceFinder.Found found =
-                    OrphanPieceFinder.find(peers, lookup, lookup.client(client).id());
-            ClusterState state = log.state();
+                    OrphanPieceFinder.find(rpcClients, queries, queries.client(client).id());
+            ClusterState state = stateStore.state();
             Stream.concat(
-                            OrphanPieceFinder.toEnd(
-                                    found.frames(), state, nowMicros(), "unlisted, " + why)
+                            OrphanPieceFinder.expirableOrphans(
+                                    found.unlisted(), state, nowMicros(), "unlisted, " + why)
                                     .stream(),
-                            OrphanPieceFinder.givenUp(found.elsewhere(), state, nowMicros())
+                            OrphanPieceFinder.expirablePassiveRows(
+                                            found.passiveOnly(), state, nowMicros())
                                     .stream()
                                     .filter(row -> !request.pieces().contains(row.piece()))
-                                    .map(row -> expiring(row, "at the passive site alone, " + why)))
+                                    .map(row ->
+                                            toExpiring(row, "at the passive site alone, " + why)))
                     .limit(Requests.MAX_EXPIRING - pieces.size())
                     .forEach(pieces::add);
         }
@@ -499,13 +516,17 @@ public final class RetentionService {
                             + " that no catalog lists, and that can be expired",
                     "Locked and held backups are kept. Already expired: holdfast undelete. Expire listed ones by id: holdfast backups");
         }
-        String who = who(request.operator());
-        log.submit(
-                delay.isZero()
-                        ? new StateCommand.Expire(pieces, who)
+        String operator = operatorOrDefault(request.operator());
+        stateStore.submit(
+                undeleteDelay.isZero()
+                        ? new StateCommand.Expire(pieces, operator)
                         : new StateCommand.EndLater(
-                                pieces, Optional.empty(), nowMicros() + micros(delay), who, why));
-        ClusterState now = log.state();
+                                pieces,
+                                Optional.empty(),
+                                nowMicros() + micros(undeleteDelay),
+                                operator,
+                                why));
+        ClusterState now = stateStore.state();
         return pieces.stream()
                 .map(StateCommand.Expiring::piece)
                 .flatMap(id ->
@@ -517,30 +538,34 @@ public final class RetentionService {
                 .toList();
     }
 
-    private static ExpiryView expiryOf(PendingExpiry ending) {
+    private static ExpiryView expiryOf(PendingExpiry pending) {
         return new ExpiryView(
-                ending.id(), Moment.of(ending.dueMicros()), true, ending.who(), ending.reason());
+                pending.id(),
+                Moment.of(pending.dueMicros()),
+                true,
+                pending.who(),
+                pending.reason());
     }
 
     // Pending expiries
 
-    public List<EndingView> endings() {
-        StateQueries lookup = StateQueries.in(log.state());
-        return lookup.state().endings().stream()
+    public List<EndingView> pendingExpiries() {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        return queries.state().endings().stream()
                 .sorted(Comparator.comparingLong(PendingExpiry::dueMicros))
-                .map(e -> view(lookup, e))
+                .map(e -> view(queries, e))
                 .toList();
     }
 
-    public List<EndingView> takeBack(Requests.TakeBack request) {
-        StateQueries before = StateQueries.in(log.state());
+    public List<EndingView> undelete(Requests.TakeBack request) {
+        StateQueries before = StateQueries.of(stateStore.state());
         if (request.ids().stream().allMatch(id -> before.state().ending(id).isPresent())) {
-            notice.hold(request.ids(), who(request.operator()));
+            undeletePeriod.holdUndeleted(request.ids(), operatorOrDefault(request.operator()));
         }
-        log.submit(
+        stateStore.submit(
                 new StateCommand.TakeBack(
                         request.ids(),
-                        who(request.operator()),
+                        operatorOrDefault(request.operator()),
                         Optional.ofNullable(request.reason()).orElse("")));
         return request.ids().stream()
                 .flatMap(id -> before.state().ending(id).stream())
@@ -548,28 +573,30 @@ public final class RetentionService {
                 .toList();
     }
 
-    private static EndingView view(StateQueries lookup, PendingExpiry ending) {
+    private static EndingView view(StateQueries queries, PendingExpiry pending) {
         Optional<LegalHold> hold =
-                lookup.state().holds().stream().filter(h -> h.id().equals(ending.id())).findFirst();
+                queries.state().holds().stream()
+                        .filter(h -> h.id().equals(pending.id()))
+                        .findFirst();
         String what =
-                ending.piece()
-                        .map(p -> "backup of " + name(lookup, p.client()))
+                pending.piece()
+                        .map(p -> "backup of " + clientName(queries, p.client()))
                         .or(() ->
                                 hold.flatMap(LegalHold::client)
-                                        .map(c -> "hold on client " + name(lookup, c)))
+                                        .map(c -> "hold on client " + clientName(queries, c)))
                         .or(() -> hold.flatMap(LegalHold::piece).map(p -> "hold on backup " + p))
                         .orElse("hold");
         return new EndingView(
-                ending.id(),
+                pending.id(),
                 what,
-                Moment.of(ending.timeMicros()),
-                Moment.of(ending.dueMicros()),
-                ending.who(),
-                ending.reason());
+                Moment.of(pending.timeMicros()),
+                Moment.of(pending.dueMicros()),
+                pending.who(),
+                pending.reason());
     }
 
-    private static String name(StateQueries lookup, UUID client) {
-        return lookup.client(client).map(c -> c.view().name()).orElseGet(client::toString);
+    private static String clientName(StateQueries queries, UUID client) {
+        return queries.client(client).map(c -> c.view().name()).orElseGet(client::toString);
     }
 
     private static ExpiryView view(ExpiredPiece expiry) {
@@ -582,15 +609,17 @@ public final class RetentionService {
     }
 
     /** Finds a piece's row even if it has a tombstone, because its data may have reappeared. */
-    private CatalogRow row(StateQueries lookup, UUID piece) {
-        CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(peers, lookup, piece);
+    private CatalogRow findRow(StateQueries queries, UUID piece) {
+        CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(rpcClients, queries, piece);
         if (!asked.found().isEmpty()) {
             return asked.found().getFirst().row();
         }
-        var _ = asked.whole(); // throws if a catalog is unreachable, since it may have the row
+        var _ = asked.requireAll(); // throws if a catalog is unreachable, since it may have the row
         List<CatalogPiece> passive =
-                CatalogResponses.passive(
-                                peers, lookup, catalog -> catalog.get(piece).stream().toList())
+                CatalogResponses.queryPassiveSite(
+                                rpcClients,
+                                queries,
+                                catalog -> catalog.get(piece).stream().toList())
                         .found();
         if (!passive.isEmpty()) {
             return passive.getFirst().row();
@@ -602,88 +631,88 @@ public final class RetentionService {
                         + " catalog has lost rows: holdfast catalog rebuild --help");
     }
 
-    private static String who(@org.jspecify.annotations.Nullable String operator) {
+    private static String operatorOrDefault(@org.jspecify.annotations.Nullable String operator) {
         return Optional.ofNullable(operator).orElse("operator");
     }
 
     // Holds
 
     public List<HoldView> holds() {
-        StateQueries lookup = StateQueries.in(log.state());
-        return lookup.state().holds().stream().map(h -> view(lookup, h)).toList();
+        StateQueries queries = StateQueries.of(stateStore.state());
+        return queries.state().holds().stream().map(h -> view(queries, h)).toList();
     }
 
-    public HoldView hold(Requests.Hold request, UUID id) {
+    public HoldView addHold(Requests.Hold request, UUID id) {
         if ((request.piece() == null) == (request.client() == null)) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "A hold needs either a backup or a client",
                     "See: holdfast hold add --help");
         }
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
         Optional<UUID> piece = Optional.ofNullable(request.piece());
         piece.ifPresent(p -> {
-            var _ = row(lookup, p);
+            var _ = findRow(queries, p);
         });
         Optional<UUID> client =
                 Optional.ofNullable(request.client())
-                        .map(lookup::client)
+                        .map(queries::client)
                         .map(StateQueries.Client::id);
-        log.submit(
+        stateStore.submit(
                 new StateCommand.HoldAdd(
                         id,
                         piece,
                         client,
-                        who(request.operator()),
+                        operatorOrDefault(request.operator()),
                         Optional.ofNullable(request.reason()).orElse("")));
-        StateQueries now = StateQueries.in(log.state());
+        StateQueries now = StateQueries.of(stateStore.state());
         return now.state().holds().stream()
                 .filter(h -> h.id().equals(id))
                 .findFirst()
                 .map(h -> view(now, h))
-                .orElseThrow(() -> noHold(id));
+                .orElseThrow(() -> holdNotFound(id));
     }
 
-    public HoldView release(Requests.Release request) {
-        String who = who(request.operator());
+    public HoldView releaseHold(Requests.Release request) {
+        String operator = operatorOrDefault(request.operator());
         String reason = Optional.ofNullable(request.reason()).orElse("");
-        StateQueries before = StateQueries.in(log.state());
-        log.submit(
-                delay.isZero()
-                        ? new StateCommand.HoldRelease(request.hold(), who, reason)
+        StateQueries before = StateQueries.of(stateStore.state());
+        stateStore.submit(
+                undeleteDelay.isZero()
+                        ? new StateCommand.HoldRelease(request.hold(), operator, reason)
                         : new StateCommand.EndLater(
                                 List.of(),
                                 Optional.of(request.hold()),
-                                nowMicros() + micros(delay),
-                                who,
+                                nowMicros() + micros(undeleteDelay),
+                                operator,
                                 reason));
-        return find(StateQueries.in(log.state()), request.hold())
-                .or(() -> find(before, request.hold()))
-                .orElseThrow(() -> noHold(request.hold()));
+        return findHold(StateQueries.of(stateStore.state()), request.hold())
+                .or(() -> findHold(before, request.hold()))
+                .orElseThrow(() -> holdNotFound(request.hold()));
     }
 
-    private static Optional<HoldView> find(StateQueries lookup, UUID hold) {
-        return lookup.state().holds().stream()
+    private static Optional<HoldView> findHold(StateQueries queries, UUID hold) {
+        return queries.state().holds().stream()
                 .filter(h -> h.id().equals(hold))
                 .findFirst()
-                .map(h -> view(lookup, h));
+                .map(h -> view(queries, h));
     }
 
-    private static ApiException noHold(UUID id) {
+    private static ApiException holdNotFound(UUID id) {
         return new ApiException(
                 ApiException.Kind.NOT_FOUND,
                 "There is no hold " + id,
                 "See the holds with: holdfast hold list");
     }
 
-    private static HoldView view(StateQueries lookup, LegalHold hold) {
+    private static HoldView view(StateQueries queries, LegalHold hold) {
         return new HoldView(
                 hold.id(),
                 hold.piece().orElse(null),
                 hold.client().orElse(null),
-                hold.client().flatMap(lookup::client).map(c -> c.view().name()).orElse(null),
+                hold.client().flatMap(queries::client).map(c -> c.view().name()).orElse(null),
                 Moment.of(hold.timeMicros()),
-                lookup.state().ending(hold.id()).map(e -> Moment.of(e.dueMicros())).orElse(null),
+                queries.state().ending(hold.id()).map(e -> Moment.of(e.dueMicros())).orElse(null),
                 hold.who(),
                 hold.reason());
     }

@@ -32,7 +32,7 @@ final class StoreGcDriver {
         }
 
         /** Whether a later proof still covers every piece of this one. */
-        boolean standsIn(Proof later) {
+        boolean isCoveredBy(Proof later) {
             return later.kept.containsAll(kept);
         }
     }
@@ -40,12 +40,12 @@ final class StoreGcDriver {
     /** The operations that the driver performs on a store. */
     interface Orders {
         /** Queries the cluster state and the stores; empty if no order may be given now. */
-        Optional<Known> ask() throws InterruptedException;
+        Optional<Known> gatherInputs() throws InterruptedException;
 
         /** Orders a mark, and returns whether it succeeded. */
-        boolean mark(Known known) throws InterruptedException;
+        boolean mark(Known inputs) throws InterruptedException;
 
-        void sweep(Known known) throws InterruptedException;
+        void sweep(Known inputs) throws InterruptedException;
     }
 
     /**
@@ -53,25 +53,25 @@ final class StoreGcDriver {
      *
      * @param onDemand whether a mark is to be followed by a sweep at once
      */
-    static void give(GcScheduler.Step step, boolean onDemand, Orders orders)
+    static void execute(GcScheduler.Step step, boolean onDemand, Orders orders)
             throws InterruptedException {
         if (step == GcScheduler.Step.NOTHING) {
             return;
         }
-        Optional<Known> known = orders.ask();
-        if (known.isEmpty()) {
+        Optional<Known> inputs = orders.gatherInputs();
+        if (inputs.isEmpty()) {
             return;
         }
-        Proof proof = known.get().proof();
+        Proof proof = inputs.get().proof();
         boolean sweeps = step == GcScheduler.Step.SWEEP || onDemand;
         if (step == GcScheduler.Step.MARK || proof.needed()) {
-            sweeps &= orders.mark(known.get());
+            sweeps &= orders.mark(inputs.get());
         }
         if (sweeps && !proof.needed()) {
-            orders.sweep(known.get());
+            orders.sweep(inputs.get());
         } else if (sweeps) {
-            Optional<Known> later = orders.ask();
-            if (later.filter(l -> proof.standsIn(l.proof())).isPresent()) {
+            Optional<Known> later = orders.gatherInputs();
+            if (later.filter(l -> proof.isCoveredBy(l.proof())).isPresent()) {
                 orders.sweep(later.get());
             }
         }

@@ -25,14 +25,15 @@ import java.util.stream.Stream;
  * @param responses the stores' responses about the PIECE frames of {@code queriedPieces}
  * @param queriedPieces the expired pieces that one site still keeps, in request order
  */
-record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<ExpiredPiece> asked) {
+record SurvivingCopyProof(
+        StateQueries queries, List<Response> responses, List<ExpiredPiece> queriedPieces) {
     SurvivingCopyProof {
-        seen = List.copyOf(seen);
-        asked = List.copyOf(asked);
+        responses = List.copyOf(responses);
+        queriedPieces = List.copyOf(queriedPieces);
     }
 
     /** Returns the pieces that have expired at both sites, up to the limit of one request. */
-    static List<ExpiredPiece> ending(ClusterState state) {
+    static List<ExpiredPiece> expiredEverywhere(ClusterState state) {
         return state.expiries().stream()
                 .filter(ExpiredPiece::isEverywhere)
                 .limit(GcService.MAX_IDS)
@@ -43,7 +44,7 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
      * Returns the pieces that one site still keeps, up to the limit of one request. Newest first: older ones are already
      * deleted.
      */
-    static List<ExpiredPiece> kept(ClusterState state) {
+    static List<ExpiredPiece> keptByOneSite(ClusterState state) {
         return state.expiries().stream()
                 .filter(e -> !e.isEverywhere())
                 .sorted(Comparator.comparingLong(ExpiredPiece::timeMicros).reversed())
@@ -52,28 +53,29 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
     }
 
     /** Whether a site deletes pieces that the other site keeps, which requires proof of those copies. */
-    static boolean concern(ClusterState state, Site site) {
+    static boolean isNeededAt(ClusterState state, Site site) {
         return state.expiries().stream().anyMatch(e -> !e.isEverywhere() && e.isAt(site));
     }
 
     /** Returns the pieces that a store's counterparts at the other site hold completely; empty if that site is abandoned. */
-    Set<UUID> ofCounterpart(StoreGcClients.Store store) {
+    Set<UUID> heldByCounterparts(StoreGcClients.Store store) {
         Site keeper = store.site().peer();
-        if (lookup.state().isAbandoned(keeper)) {
+        if (queries.state().isAbandoned(keeper)) {
             return Set.of();
         }
         Set<Endpoint> counterparts =
-                lookup.devices().stream()
+                queries.devices().stream()
                         .filter(d ->
-                                lookup.at(d.storage(), store.site())
+                                queries.addressAt(d.storage(), store.site())
                                         .filter(store.name()::equals)
                                         .isPresent())
-                        .flatMap(d -> lookup.at(d.storage(), keeper).stream())
+                        .flatMap(d -> queries.addressAt(d.storage(), keeper).stream())
                         .filter(e -> !e.equals(store.name()))
                         .collect(Collectors.toSet());
         Set<UUID> held = new HashSet<>();
         for (Endpoint name : counterparts) {
-            StoreGcClients.proven(seen, name).stream().forEach(i -> held.add(asked.get(i).piece()));
+            StoreGcClients.completeAtAll(responses, name).stream()
+                    .forEach(i -> held.add(queriedPieces.get(i).piece()));
         }
         return held;
     }
@@ -83,27 +85,27 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
      *
      * @param hasTombstone whether the catalog of the store's site has a piece's tombstone
      */
-    List<ExpiredPiece> letGo(StoreGcClients.Store store, Predicate<UUID> buried) {
-        Set<UUID> elsewhere = ofCounterpart(store);
-        return Stream.concat(ending(lookup.state()).stream(), asked.stream())
+    List<ExpiredPiece> deletablePieces(StoreGcClients.Store store, Predicate<UUID> hasTombstone) {
+        Set<UUID> heldElsewhere = heldByCounterparts(store);
+        return Stream.concat(expiredEverywhere(queries.state()).stream(), queriedPieces.stream())
                 .filter(e -> e.isAt(store.site()))
-                .filter(e -> !fate(store, e, elsewhere, buried, true).stays())
+                .filter(e -> !decide(store, e, heldElsewhere, hasTombstone, true).stays())
                 .limit(GcService.MAX_IDS)
                 .toList();
     }
 
     /** Builds the inputs of a GC order for a store; see {@link #deletablePieces}. */
-    StoreGcDriver.Known known(
+    StoreGcDriver.Known toInputs(
             StoreGcClients.Store store,
-            Predicate<UUID> buried,
+            Predicate<UUID> hasTombstone,
             long skewMillis,
             GcStanding standing) {
-        List<ExpiredPiece> letGo = letGo(store, buried);
+        List<ExpiredPiece> deletable = deletablePieces(store, hasTombstone);
         return new StoreGcDriver.Known(
-                letGo.stream().map(ExpiredPiece::header).collect(Collectors.toSet()),
+                deletable.stream().map(ExpiredPiece::header).collect(Collectors.toSet()),
                 new StoreGcDriver.Proof(
-                        concern(lookup.state(), store.site()),
-                        letGo.stream()
+                        isNeededAt(queries.state(), store.site()),
+                        deletable.stream()
                                 .filter(e -> !e.isEverywhere())
                                 .map(ExpiredPiece::header)
                                 .collect(Collectors.toSet())),
@@ -117,33 +119,33 @@ record SurvivingCopyProof(StateQueries lookup, List<Response> seen, List<Expired
      * @param heldElsewhere the result of {@link #heldByCounterparts}
      * @param irreversible whether the expiry would survive a forced failover
      */
-    ExpiredPieceRules fate(
+    ExpiredPieceRules decide(
             StoreGcClients.Store store,
             ExpiredPiece expiry,
-            Set<UUID> elsewhere,
-            Predicate<UUID> buried,
-            boolean lasting) {
+            Set<UUID> heldElsewhere,
+            Predicate<UUID> hasTombstone,
+            boolean irreversible) {
         return ExpiredPieceRules.of(
                 expiry,
                 store.site(),
                 new ExpiredPieceRules.Known(
-                        lasting,
-                        buried.test(expiry.piece()),
-                        elsewhere.contains(expiry.piece()),
-                        lookup.state().holdOn(expiry.piece(), expiry.client()).isPresent()));
+                        irreversible,
+                        hasTombstone.test(expiry.piece()),
+                        heldElsewhere.contains(expiry.piece()),
+                        queries.state().holdOn(expiry.piece(), expiry.client()).isPresent()));
     }
 
     /** Counts the queried pieces that no store holds; 0 while a store of a site that is not abandoned is unreachable. */
-    int nowhere() {
+    int countMissingEverywhere() {
         boolean known =
-                seen.stream()
-                        .filter(s -> !lookup.state().isAbandoned(s.store().site()))
+                responses.stream()
+                        .filter(s -> !queries.state().isAbandoned(s.store().site()))
                         .allMatch(Response::reachable);
         if (!known) {
             return 0;
         }
         java.util.BitSet held = new java.util.BitSet();
-        seen.stream().filter(Response::reachable).forEach(s -> held.or(s.held()));
-        return asked.size() - held.cardinality();
+        responses.stream().filter(Response::reachable).forEach(s -> held.or(s.heldPieces()));
+        return queriedPieces.size() - held.cardinality();
     }
 }

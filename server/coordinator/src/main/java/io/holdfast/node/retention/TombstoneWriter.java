@@ -21,19 +21,19 @@ import org.slf4j.LoggerFactory;
 /** Writes the tombstones of expired pieces into the catalogs, and tracks their replication. Thread-safe; blocks. */
 final class TombstoneWriter {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneWriter.class);
-    private static final int MAX_REASON = 1_000;
+    private static final int MAX_REASON_CHARS = 1_000;
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
     /** The pieces whose tombstone was seen in each site's catalogs. Safe to cache, because tombstones are permanent. */
-    private final Map<Site, Set<UUID>> buried = new EnumMap<>(Site.class);
+    private final Map<Site, Set<UUID>> tombstonesBySite = new EnumMap<>(Site.class);
 
-    TombstoneWriter(RaftClusterStateStore log, NodeRpcClients peers) {
-        this.log = log;
-        this.peers = peers;
+    TombstoneWriter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
         for (Site site : Site.values()) {
-            buried.put(site, ConcurrentHashMap.newKeySet());
+            tombstonesBySite.put(site, ConcurrentHashMap.newKeySet());
         }
     }
 
@@ -41,34 +41,37 @@ final class TombstoneWriter {
      * Writes tombstones to the active catalogs for pieces expired at both sites, and checks their replication. Pass only
      * expiries that would survive a forced failover.
      */
-    void bury(StateQueries lookup, List<ExpiredPiece> expiries) {
-        tombstones(lookup, expiries, true);
+    void writeTombstones(StateQueries queries, List<ExpiredPiece> expiries) {
+        syncSites(queries, expiries, true);
     }
 
     /** Checks which sites have the tombstones of these expiries, without writing any. */
-    void look(StateQueries lookup, List<ExpiredPiece> expiries) {
-        tombstones(lookup, expiries, false);
+    void refresh(StateQueries queries, List<ExpiredPiece> expiries) {
+        syncSites(queries, expiries, false);
     }
 
-    private void tombstones(StateQueries lookup, List<ExpiredPiece> expiries, boolean write) {
-        Site active = lookup.state().epoch().site();
+    private void syncSites(StateQueries queries, List<ExpiredPiece> expiries, boolean write) {
+        Site active = queries.state().epoch().site();
         for (Site site : List.of(active, active.peer())) {
-            Set<UUID> there = java.util.Objects.requireNonNull(buried.get(site));
-            expiries.stream().filter(ExpiredPiece::isUnlisted).forEach(e -> there.add(e.piece()));
+            Set<UUID> tombstoned = java.util.Objects.requireNonNull(tombstonesBySite.get(site));
+            expiries.stream()
+                    .filter(ExpiredPiece::isUnlisted)
+                    .forEach(e -> tombstoned.add(e.piece()));
             List<ExpiredPiece> left =
                     expiries.stream()
                             .filter(ExpiredPiece::isEverywhere)
-                            .filter(e -> !there.contains(e.piece()))
+                            .filter(e -> !tombstoned.contains(e.piece()))
                             .toList();
             if (left.isEmpty()) {
                 continue;
             }
-            for (Endpoint endpoint : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
+            for (Endpoint endpoint :
+                    NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
                 try {
-                    bury(endpoint, left, write && site == active, there);
+                    syncCatalog(endpoint, left, write && site == active, tombstoned);
                 } catch (RemoteException e) {
                     if (e instanceof RemoteException.Refused refused) {
-                        log.refusedBy("catalog " + endpoint, refused);
+                        stateStore.onRefusal("catalog " + endpoint, refused);
                     }
                     LOG.debug("No tombstones at {} yet: {}", endpoint, e.getMessage());
                 }
@@ -76,35 +79,35 @@ final class TombstoneWriter {
         }
     }
 
-    private void bury(
-            Endpoint endpoint, List<ExpiredPiece> expiries, boolean write, Set<UUID> there)
+    private void syncCatalog(
+            Endpoint endpoint, List<ExpiredPiece> expiries, boolean write, Set<UUID> tombstoned)
             throws RemoteException {
-        var catalog = peers.catalog(endpoint);
+        var catalog = rpcClients.catalog(endpoint);
         for (ExpiredPiece expiry : expiries) {
             Optional<CatalogPiece> found = catalog.get(expiry.piece());
             if (found.isEmpty()) {
                 continue;
             }
             if (found.get().forgotten().isEmpty() && write) {
-                var _ = catalog.forget(expiry.piece(), cut(expiry.reason()));
-                there.add(expiry.piece());
+                var _ = catalog.forget(expiry.piece(), truncate(expiry.reason()));
+                tombstoned.add(expiry.piece());
             } else if (found.get().forgotten().isPresent()) {
-                there.add(expiry.piece());
+                tombstoned.add(expiry.piece());
             }
         }
     }
 
-    private static String cut(String reason) {
-        return reason.substring(0, Math.min(reason.length(), MAX_REASON));
+    private static String truncate(String reason) {
+        return reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
     }
 
     /** Whether the catalog of a site was seen to have a piece's tombstone. */
-    boolean isBuried(Site site, UUID piece) {
-        return java.util.Objects.requireNonNull(buried.get(site)).contains(piece);
+    boolean hasTombstone(Site site, UUID piece) {
+        return java.util.Objects.requireNonNull(tombstonesBySite.get(site)).contains(piece);
     }
 
     /** Stops tracking pieces whose deletion is complete. */
-    void settled(List<UUID> pieces) {
-        buried.values().forEach(set -> pieces.forEach(set::remove));
+    void forget(List<UUID> pieces) {
+        tombstonesBySite.values().forEach(set -> pieces.forEach(set::remove));
     }
 }

@@ -16,78 +16,79 @@ import java.util.UUID;
  * {@link PendingExpiry} and re-evaluates when it is due.
  */
 final class UndeletePeriod {
-    private static final String WHO = "retention";
+    private static final String ACTOR = "retention";
     private static final String REASON = "its policy no longer keeps it";
 
     /** Leaves capacity for operators' pending expiries. Beyond this limit, backups expire without notice. */
-    private static final int MOST = ClusterState.MAX_ENDINGS / 2;
+    private static final int MAX_PENDING_EXPIRIES = ClusterState.MAX_ENDINGS / 2;
 
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final Duration period;
 
-    UndeletePeriod(RaftClusterStateStore log, Duration period) {
-        this.log = log;
+    UndeletePeriod(RaftClusterStateStore stateStore, Duration period) {
+        this.stateStore = stateStore;
         this.period = period;
     }
 
     /** Whether a pending expiry was created by retention rather than by an operator. */
-    static boolean isOne(PendingExpiry ending) {
-        return ending.piece().isPresent() && ending.reason().equals(REASON);
+    static boolean isFromRetention(PendingExpiry pending) {
+        return pending.piece().isPresent() && pending.reason().equals(REASON);
     }
 
     /** Records a pending expiry for each backup that has none, and returns the backups to expire now. */
-    List<StateCommand.Expiring> announce(List<StateCommand.Expiring> unwanted, long nowMicros) {
+    List<StateCommand.Expiring> scheduleExpiries(
+            List<StateCommand.Expiring> unwanted, long nowMicros) {
         if (period.isZero()) {
             return unwanted;
         }
-        ClusterState state = log.state();
-        int room = MOST - state.endings().size();
+        ClusterState state = stateStore.state();
+        int remaining = MAX_PENDING_EXPIRIES - state.endings().size();
         List<StateCommand.Expiring> fresh = new ArrayList<>();
         List<StateCommand.Expiring> due = new ArrayList<>();
         for (StateCommand.Expiring one : unwanted) {
-            Optional<PendingExpiry> ending = state.ending(one.piece());
-            if (ending.isEmpty() && fresh.size() < room) {
+            Optional<PendingExpiry> pending = state.ending(one.piece());
+            if (pending.isEmpty() && fresh.size() < remaining) {
                 fresh.add(one);
-            } else if (ending.isEmpty() || ending.get().dueMicros() <= nowMicros) {
+            } else if (pending.isEmpty() || pending.get().dueMicros() <= nowMicros) {
                 due.add(one);
             }
         }
         for (List<StateCommand.Expiring> some : Lists.partition(fresh, StateCommand.MAX_EXPIRING)) {
-            log.submit(
+            stateStore.submit(
                     new StateCommand.EndLater(
                             some,
                             Optional.empty(),
                             nowMicros + period.toMillis() * 1_000,
-                            WHO,
+                            ACTOR,
                             REASON));
         }
         return due;
     }
 
     /** Cancels retention's pending expiries of backups that their policy keeps again. */
-    void withdraw(List<UUID> kept) {
-        for (List<UUID> some : Lists.partition(announced(kept), StateCommand.MAX_EXPIRING)) {
-            log.submit(new StateCommand.TakeBack(some, WHO, "it is kept again"));
+    void cancelExpiries(List<UUID> kept) {
+        for (List<UUID> some : Lists.partition(scheduledAmong(kept), StateCommand.MAX_EXPIRING)) {
+            stateStore.submit(new StateCommand.TakeBack(some, ACTOR, "it is kept again"));
         }
     }
 
     /** Puts undeleted backups on hold if retention had scheduled their expiry, or the next round would schedule it again. */
-    void hold(List<UUID> ids, String who) {
-        for (UUID piece : announced(ids)) {
-            log.submit(
+    void holdUndeleted(List<UUID> ids, String operator) {
+        for (UUID piece : scheduledAmong(ids)) {
+            stateStore.submit(
                     new StateCommand.HoldAdd(
                             UUID.randomUUID(),
                             Optional.of(piece),
                             Optional.empty(),
-                            who,
+                            operator,
                             "undeleted after retention had ended it"));
         }
     }
 
-    private List<UUID> announced(List<UUID> ids) {
-        ClusterState state = log.state();
+    private List<UUID> scheduledAmong(List<UUID> ids) {
+        ClusterState state = stateStore.state();
         return ids.stream()
-                .filter(id -> state.ending(id).filter(UndeletePeriod::isOne).isPresent())
+                .filter(id -> state.ending(id).filter(UndeletePeriod::isFromRetention).isPresent())
                 .distinct()
                 .toList();
     }

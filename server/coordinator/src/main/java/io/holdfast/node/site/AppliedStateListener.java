@@ -19,24 +19,25 @@ import java.util.function.Supplier;
  * @param mbrSink receives the newest MBR
  */
 public record AppliedStateListener(
-        Supplier<UUID> lineage, Consumer<SiteEvent> machine, Consumer<Mbr> mbr)
+        Supplier<UUID> currentLineage, Consumer<SiteEvent> eventSink, Consumer<Mbr> mbrSink)
         implements RaftHostEventListener {
     @Override
-    public void applied(UUID of, long term, long index, ClusterState state) {
-        if (!of.equals(lineage.get()) || !state.isSeeded()) {
+    public void applied(UUID lineage, long term, long index, ClusterState state) {
+        if (!lineage.equals(currentLineage.get()) || !state.isSeeded()) {
             return;
         }
-        state.mbr().ifPresent(mbr);
-        handedOver(of, state).ifPresent(machine);
+        state.mbr().ifPresent(mbrSink);
+        endingSwitchover(lineage, state).ifPresent(eventSink);
     }
 
     /** Returns the switchover that has ended a lineage, if any. */
-    static Optional<SiteEvent.SwitchoverApplied> handedOver(UUID of, ClusterState state) {
+    static Optional<SiteEvent.SwitchoverApplied> endingSwitchover(
+            UUID lineage, ClusterState state) {
         if (state.epochs().isEmpty()) {
             return Optional.empty();
         }
         StateCommand.EpochChange change = state.epochs().getLast().change();
-        return change.lineage().equals(of) || change.kind() != EpochChangeKind.PLANNED
+        return change.lineage().equals(lineage) || change.kind() != EpochChangeKind.PLANNED
                 ? Optional.empty()
                 : Optional.of(
                         new SiteEvent.SwitchoverApplied(change.epoch(), change.coordinator()));

@@ -24,18 +24,20 @@ import org.slf4j.LoggerFactory;
 final class DivergenceHandover {
     private static final Logger LOG = LoggerFactory.getLogger(DivergenceHandover.class);
 
-    private final Map<UUID, HandOver> handOvers = new ConcurrentHashMap<>();
+    private final Map<UUID, HandOver> handOversByLineage = new ConcurrentHashMap<>();
 
-    private final String self;
-    private final PeerMonitor watch;
-    private final Function<UUID, List<LogTail.LogEntry>> logs;
+    private final String nodeId;
+    private final PeerMonitor peerMonitor;
+    private final Function<UUID, List<LogTail.LogEntry>> closedLogReader;
 
-    /** @param logs the entries of a lineage that this member has closed */
+    /** @param closedLogReader the entries of a lineage that this member has closed */
     DivergenceHandover(
-            String self, PeerMonitor watch, Function<UUID, List<LogTail.LogEntry>> logs) {
-        this.self = self;
-        this.watch = watch;
-        this.logs = logs;
+            String nodeId,
+            PeerMonitor peerMonitor,
+            Function<UUID, List<LogTail.LogEntry>> closedLogReader) {
+        this.nodeId = nodeId;
+        this.peerMonitor = peerMonitor;
+        this.closedLogReader = closedLogReader;
     }
 
     /** This member's report and unprotected backups for one lineage. Cached once the leader has the preliminary report. */
@@ -44,27 +46,27 @@ final class DivergenceHandover {
 
     /** Hands one closed lineage over. Throws until the leader has taken all of it; harmless when repeated. */
     void handOver(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader) throws IOException {
-        SiteRpcClient client = watch.client(leader.node());
-        HandOver mine = handOvers.get(tail.lineage());
-        if (mine == null || !mine.epoch().equals(epoch)) {
-            mine = prepare(epoch, tail, leader);
-            if (mine.report().isPresent()) {
-                client.handOver(epoch, self, mine.report().get().from(Set.of()));
+        SiteRpcClient client = peerMonitor.client(leader.node());
+        HandOver handOver = handOversByLineage.get(tail.lineage());
+        if (handOver == null || !handOver.epoch().equals(epoch)) {
+            handOver = prepare(epoch, tail, leader);
+            if (handOver.report().isPresent()) {
+                client.handOver(epoch, nodeId, handOver.report().get().from(Set.of()));
             }
-            handOvers.put(tail.lineage(), mine);
+            handOversByLineage.put(tail.lineage(), handOver);
         }
-        if (!mine.offered().isEmpty()) {
-            JobMergeResult recovered = client.recover(epoch, tail.lineage(), mine.offered());
+        if (!handOver.offered().isEmpty()) {
+            JobMergeResult recovered = client.recover(epoch, tail.lineage(), handOver.offered());
             LOG.info(
                     "Offered {} backups of lineage {}: {} merged, {} known",
-                    mine.offered().size(),
+                    handOver.offered().size(),
                     tail.lineage(),
                     recovered.merged().size(),
                     recovered.known().size());
         }
-        if (mine.report().isPresent()) {
-            DivergenceReport report = mine.report().get();
-            client.handOver(epoch, self, report);
+        if (handOver.report().isPresent()) {
+            DivergenceReport report = handOver.report().get();
+            client.handOver(epoch, nodeId, report);
             LOG.info(
                     "Handed over lineage {} beyond entry {}: {} resources, {} jobs differ",
                     tail.lineage(),
@@ -76,24 +78,25 @@ final class DivergenceHandover {
 
     private HandOver prepare(Epoch epoch, LogTail tail, PeerMonitor.PeerStatus leader)
             throws IOException {
-        ClusterState theirs = tail.materialize();
+        ClusterState divergedState = tail.materialize();
         UUID active = leader.description().flatMap(NodeDescription::lineage).orElseThrow();
-        ClusterState ours = watch.client(leader.node()).readTail(active, epoch).materialize();
+        ClusterState activeState =
+                peerMonitor.client(leader.node()).readTail(active, epoch).materialize();
         return new HandOver(
                 epoch,
-                DivergenceDetector.forkOf(tail.lineage(), theirs, ours)
+                DivergenceDetector.forkOf(tail.lineage(), divergedState, activeState)
                         .map(fork ->
                                 DivergenceDetector.report(
-                                        self,
+                                        nodeId,
                                         tail.lineage(),
                                         fork,
-                                        theirs,
-                                        logs.apply(tail.lineage()),
+                                        divergedState,
+                                        closedLogReader.apply(tail.lineage()),
                                         tail.lastTerm(),
                                         tail.lastIndex(),
-                                        ours)),
-                theirs.unprotectedPieces().stream()
-                        .filter(j -> !DivergenceDetector.isCorrupt(j, ours))
+                                        activeState)),
+                divergedState.unprotectedPieces().stream()
+                        .filter(j -> !DivergenceDetector.isCorrupt(j, activeState))
                         .toList());
     }
 }

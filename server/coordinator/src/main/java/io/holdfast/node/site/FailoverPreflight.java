@@ -19,39 +19,39 @@ import java.util.function.Supplier;
 
 /** The checks before a failover: what a node sees, and whether it may take over. Changes nothing. */
 final class FailoverPreflight {
-    private final String self;
+    private final String nodeId;
     private final String host;
     private final Site site;
-    private final ClusterStateStore log;
-    private final SiteDependencies.PeerReports watch;
+    private final ClusterStateStore stateStore;
+    private final SiteDependencies.PeerReports peerReports;
     private final Supplier<Mbr> mbr;
 
     FailoverPreflight(
-            String self,
+            String nodeId,
             String host,
             Site site,
-            ClusterStateStore log,
-            SiteDependencies.PeerReports watch,
+            ClusterStateStore stateStore,
+            SiteDependencies.PeerReports peerReports,
             Supplier<Mbr> mbr) {
-        this.self = self;
+        this.nodeId = nodeId;
         this.host = host;
         this.site = site;
-        this.log = log;
-        this.watch = watch;
+        this.stateStore = stateStore;
+        this.peerReports = peerReports;
         this.mbr = mbr;
     }
 
     /** Polls all other nodes, and reports whether this node may take over. */
-    PreflightView look(SiteStateMachineDriver controller) {
-        watch.round();
-        SiteState state = controller.state();
-        ClusterState cluster = log.state();
-        StateQueries lookup = StateQueries.in(cluster);
+    PreflightView check(SiteStateMachineDriver driver) {
+        peerReports.pollAll();
+        SiteState state = driver.state();
+        ClusterState cluster = stateStore.state();
+        StateQueries queries = StateQueries.of(cluster);
         List<String> refusals = new ArrayList<>();
         List<String> seen = new ArrayList<>();
         PreflightView.Verdict verdict = PreflightView.Verdict.ALLOWED;
-        for (PeerMonitor.PeerStatus peer : watch.of(site.peer())) {
-            seen.add(sighting(peer));
+        for (PeerMonitor.PeerStatus peer : peerReports.membersAt(site.peer())) {
+            seen.add(describePeer(peer));
             if (peer.reachable() && verdict == PreflightView.Verdict.ALLOWED) {
                 verdict = PreflightView.Verdict.NEEDS_FORCE;
                 refusals.add(
@@ -63,38 +63,38 @@ final class FailoverPreflight {
                                 + " site must not go on");
             }
         }
-        Optional<String> force = onlyByForce(state);
+        Optional<String> force = forceReason(state);
         if (force.isPresent()) {
             verdict = PreflightView.Verdict.NEEDS_FORCE;
             refusals.addFirst(force.get());
         }
-        Optional<String> never = neverHere(state);
+        Optional<String> never = refusalReason(state);
         if (never.isPresent()) {
             verdict = PreflightView.Verdict.REFUSED;
             refusals.addFirst(never.get());
         }
-        Epoch highest = highest(state);
+        Epoch highest = highestEpoch(state);
         return new PreflightView(
-                self,
+                nodeId,
                 site.word(),
                 state.role().name(),
-                controller.epoch().toString(),
+                driver.epoch().toString(),
                 highest.successor(site).toString(),
                 verdict,
                 refusals,
                 seen,
                 cluster.repl().mode().name(),
                 cluster.repl().sinceMicros() == 0 ? null : Moment.of(cluster.repl().sinceMicros()),
-                watch.lastContactMicros().map(Moment::of).orElse(null),
-                ApiViewFactory.ledgerAhead(cluster, watch.lastContactMicros()),
-                ApiViewFactory.goOn(lookup, site),
-                ApiViewFactory.suspended(lookup, site),
-                ApiViewFactory.unmapped(lookup, site));
+                peerReports.lastContactMicros().map(Moment::of).orElse(null),
+                ApiViewFactory.previewLossLedger(cluster, peerReports.lastContactMicros()),
+                ApiViewFactory.backedUpClients(queries, site),
+                ApiViewFactory.suspendedClients(queries, site),
+                ApiViewFactory.unmappedIdentifiers(queries, site));
     }
 
-    private Epoch highest(SiteState state) {
+    private Epoch highestEpoch(SiteState state) {
         Epoch highest = state.seen();
-        for (PeerMonitor.PeerStatus peer : watch.all()) {
+        for (PeerMonitor.PeerStatus peer : peerReports.all()) {
             Optional<Epoch> promise = peer.description().flatMap(NodeDescription::promise);
             if (promise.isPresent() && promise.get().compareTo(highest) > 0) {
                 highest = promise.get();
@@ -104,14 +104,14 @@ final class FailoverPreflight {
     }
 
     /** Returns the reason, if any, why this node cannot take over even with {@code --force}. */
-    private Optional<String> neverHere(SiteState state) {
+    private Optional<String> refusalReason(SiteState state) {
         boolean listed =
                 mbr.get().nodes(site).stream()
-                        .anyMatch(n -> n.id().equals(self) && n.host().equals(host));
+                        .anyMatch(n -> n.id().equals(nodeId) && n.host().equals(host));
         if (!listed) {
             return Optional.of(
                     "The MBR does not list node "
-                            + self
+                            + nodeId
                             + " at "
                             + host
                             + " under site "
@@ -123,14 +123,14 @@ final class FailoverPreflight {
             return Optional.of(
                     "This site is removed from the cluster, and can no longer take over");
         }
-        if (!log.state().isSeeded()) {
+        if (!stateStore.state().isSeeded()) {
             return Optional.of(
                     "This node has never received the cluster state: there is nothing to take over");
         }
         return switch (state.role()) {
             case STANDBY, AWAIT_CONFIRM, FENCED, RECONCILING -> Optional.empty();
             case DRAINING ->
-                    handsOver(state)
+                    isHandingOver(state)
                             ? Optional.empty()
                             : Optional.of(
                                     "This site is DRAINING for a switchover; run failover at the"
@@ -146,7 +146,7 @@ final class FailoverPreflight {
     }
 
     /** Whether a switchover has passed its barrier, after which only a forced failover can undo it (T8f). */
-    static boolean handsOver(SiteState state) {
+    static boolean isHandingOver(SiteState state) {
         return state.role() == SiteRole.DRAINING
                 && !state.group().stretched()
                 && state.attempt()
@@ -156,7 +156,7 @@ final class FailoverPreflight {
     }
 
     /** Returns why this site's own role requires {@code --force}, if it does (transitions T5f and T8f). */
-    private static Optional<String> onlyByForce(SiteState state) {
+    private static Optional<String> forceReason(SiteState state) {
         return switch (state.role()) {
             case FENCED, RECONCILING ->
                     Optional.of(
@@ -174,7 +174,7 @@ final class FailoverPreflight {
         };
     }
 
-    private static String sighting(PeerMonitor.PeerStatus peer) {
+    private static String describePeer(PeerMonitor.PeerStatus peer) {
         String who = peer.node().id() + " at " + peer.node().host() + ":" + peer.node().sitePort();
         if (!peer.reachable()) {
             return who + " does not answer";

@@ -27,7 +27,7 @@ import java.util.UUID;
  */
 public final class LogTailFile {
     private static final int MAGIC = 0x48465431;
-    private static final int MAX_PART = 1 << 30;
+    private static final int MAX_PART_BYTES = 1 << 30;
 
     private LogTailFile() {}
 
@@ -41,18 +41,18 @@ public final class LogTailFile {
         out.writeLong(tail.appliedIndex());
         out.writeLong(tail.lastTerm());
         out.writeLong(tail.lastIndex());
-        part(out, tail.state());
+        writePart(out, tail.state());
         out.writeInt(tail.entries().size());
         for (LogTail.LogEntry entry : tail.entries()) {
             out.writeLong(entry.term());
             out.writeLong(entry.index());
-            part(out, entry.data());
+            writePart(out, entry.data());
         }
         out.write(sha256(bytes.toByteArray(), bytes.size()));
         DurableFile.write(file, bytes.toByteArray());
     }
 
-    private static void part(DataOutputStream out, ByteString bytes) throws IOException {
+    private static void writePart(DataOutputStream out, ByteString bytes) throws IOException {
         out.writeInt(bytes.size());
         bytes.writeTo(out);
     }
@@ -75,18 +75,18 @@ public final class LogTailFile {
         long appliedIndex = in.readLong();
         long lastTerm = in.readLong();
         long lastIndex = in.readLong();
-        ByteString state = part(in);
+        ByteString state = readPart(in);
         int count = in.readInt();
         List<LogTail.LogEntry> entries = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            entries.add(new LogTail.LogEntry(in.readLong(), in.readLong(), part(in)));
+            entries.add(new LogTail.LogEntry(in.readLong(), in.readLong(), readPart(in)));
         }
         return new LogTail(lineage, appliedTerm, appliedIndex, state, entries, lastTerm, lastIndex);
     }
 
-    private static ByteString part(DataInputStream in) throws IOException {
+    private static ByteString readPart(DataInputStream in) throws IOException {
         int size = in.readInt();
-        if (size < 0 || size > MAX_PART || size > in.available()) {
+        if (size < 0 || size > MAX_PART_BYTES || size > in.available()) {
             throw new IOException("a part of " + size + " bytes does not fit");
         }
         return ByteString.copyFrom(in.readNBytes(size));

@@ -44,15 +44,15 @@ import java.util.function.Supplier;
  */
 public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     /** Limits how many missing pieces are looked up and reported, because each costs a call. */
-    private static final int MOST_TOLD = 20;
+    private static final int MAX_REPORTED_MISSING = 20;
 
-    private final EpochGuard guard;
-    private final SiteSwitchSteps actions;
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final EpochGuard epochGuard;
+    private final SiteSwitchSteps switchSteps;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
     private final ReportGate reportGate;
-    private final Map<String, Long> acks = new ConcurrentHashMap<>();
-    private final Supplier<SiteStateMachineDriver> controller;
+    private final Map<String, Long> lastAckNanosByNode = new ConcurrentHashMap<>();
+    private final Supplier<SiteStateMachineDriver> driver;
 
     /** Does what must precede a returned member's report; the member tries again if it throws. */
     public interface ReportGate {
@@ -62,29 +62,29 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
 
     public NodeSiteRpcHandler(
             RaftHost raft,
-            EpochGuard guard,
+            EpochGuard epochGuard,
             SiteAckSender sender,
             Supplier<NodeSiteStatus> status,
-            SiteSwitchSteps actions,
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            Supplier<SiteStateMachineDriver> controller,
+            SiteSwitchSteps switchSteps,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            Supplier<SiteStateMachineDriver> driver,
             ReportGate reportGate) {
-        super(raft, guard, sender, status);
-        this.guard = guard;
-        this.actions = actions;
-        this.log = log;
-        this.peers = peers;
+        super(raft, epochGuard, sender, status);
+        this.epochGuard = epochGuard;
+        this.switchSteps = switchSteps;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
         this.reportGate = reportGate;
-        this.controller = controller;
+        this.driver = driver;
     }
 
     /** How many of these nodes have acknowledged something within a time. */
-    public long heardWithin(List<String> nodes, Duration time) {
-        long since = System.nanoTime() - time.toNanos();
+    public long countAckedWithin(List<String> nodes, Duration period) {
+        long since = System.nanoTime() - period.toNanos();
         return nodes.stream()
                 .filter(n -> {
-                    Long at = acks.get(n);
+                    Long at = lastAckNanosByNode.get(n);
                     return at != null && at - since > 0;
                 })
                 .count();
@@ -94,7 +94,7 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     public AckAnswer ack(SiteAck ack) {
         AckAnswer answer = super.ack(ack);
         if (answer.admitted()) {
-            acks.put(ack.node(), System.nanoTime());
+            lastAckNanosByNode.put(ack.node(), System.nanoTime());
         }
         return answer;
     }
@@ -106,49 +106,49 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
             throw new IllegalArgumentException(
                     "Node " + PeerIdentity.current().id() + " asks for a promise to " + reason);
         }
-        guard.requirePossible(epoch);
-        Optional<Epoch> standing = controller.get().promiseAsked(reason, epoch);
+        epochGuard.requirePossible(epoch);
+        Optional<Epoch> standing = driver.get().handlePromiseRequest(reason, epoch);
         if (standing.isPresent()) {
             throw new StaleEpochException(epoch, standing.get());
         }
-        return guard.max();
+        return epochGuard.max();
     }
 
     @Override
     public boolean askWitness(String candidate, Set<String> lost, long term, long question)
             throws IOException {
-        return controller.get().witnessAsked(candidate, lost, term, question);
+        return driver.get().handleWitnessQuery(candidate, lost, term, question);
     }
 
     @Override
     public LogTail readTail(UUID lineage, Epoch epoch) throws IOException, StaleEpochException {
-        guard.observe(epoch);
-        return actions.ownTail(lineage);
+        epochGuard.observe(epoch);
+        return switchSteps.ownTail(lineage);
     }
 
     @Override
     public LogTail readNewestTail(Epoch epoch) throws IOException, StaleEpochException {
-        guard.observe(epoch);
-        return actions.tailToPromoteFrom();
+        epochGuard.observe(epoch);
+        return switchSteps.tailToPromoteFrom();
     }
 
     @Override
     public long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join)
             throws IOException, StaleEpochException {
-        guard.observe(epoch);
+        epochGuard.observe(epoch);
         if (join) {
             requireReconciled(epoch);
         }
-        actions.closeLineages(spec.lineage());
-        actions.reopens(spec.lineage());
+        switchSteps.closeLineages(spec.lineage());
+        switchSteps.prepareReopen(spec.lineage());
         long applied = super.openLineage(spec, epoch, join);
-        log.use(spec.lineage());
+        stateStore.useLineage(spec.lineage());
         return applied;
     }
 
     /** A member that may have diverged can join only after its changes are archived and handed over. */
     private void requireReconciled(Epoch epoch) throws SubmitException.Unavailable {
-        SiteStateMachineDriver bound = controller.get();
+        SiteStateMachineDriver bound = driver.get();
         boolean ready =
                 bound.state().epoch().equals(epoch)
                         && (bound.state().role() == SiteRole.STANDBY
@@ -182,16 +182,16 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
     @Override
     public JobMergeResult recover(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)
             throws IOException {
-        StateQueries lookup = StateQueries.in(log.state());
-        ReplicationWaitRules awaited = new ReplicationWaitRules(lookup.state());
+        StateQueries queries = StateQueries.of(stateStore.state());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         List<CatalogRecord> lacking = new ArrayList<>();
         for (JobRecord job : jobs) {
             boolean known =
-                    lookup.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
-            if (lacking.size() < MOST_TOLD
+                    queries.state().job(job.id()).filter(j -> j.state().isComplete()).isPresent();
+            if (lacking.size() < MAX_REPORTED_MISSING
                     && !known
                     && awaited.includes(job)
-                    && !hasArrived(lookup, job)) {
+                    && !hasArrived(queries, job)) {
                 lacking.add(job.row().orElseThrow());
             }
         }
@@ -207,11 +207,14 @@ public final class NodeSiteRpcHandler extends RaftSiteRpcHandler {
         return super.recover(epoch, fromLineage, jobs);
     }
 
-    private boolean hasArrived(StateQueries lookup, JobRecord job) throws RemoteException {
+    private boolean hasArrived(StateQueries queries, JobRecord job) throws RemoteException {
         CatalogRecord row = job.row().orElseThrow();
-        Optional<Endpoint> storage = lookup.now(Identifier.parse(row.location()).endpoint());
+        Optional<Endpoint> storage =
+                queries.currentAddress(Identifier.parse(row.location()).endpoint());
         return storage.isPresent()
-                && peers.storage(storage.get()).keeps(job.id(), job.pieceHeader().orElseThrow())
-                && peers.catalogOf(lookup, row).get(row.piece()).isPresent();
+                && rpcClients
+                        .storage(storage.get())
+                        .keeps(job.id(), job.pieceHeader().orElseThrow())
+                && rpcClients.catalogOf(queries, row).get(row.piece()).isPresent();
     }
 }

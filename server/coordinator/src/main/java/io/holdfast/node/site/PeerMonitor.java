@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class PeerMonitor implements SiteDependencies.PeerReports {
     /** A node that does not answer within this is not reachable. */
-    static final Duration TIMEOUT = Duration.ofMillis(1500);
+    static final Duration POLL_TIMEOUT = Duration.ofMillis(1500);
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerMonitor.class);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
-    private final String self;
+    private final String nodeId;
     private final Site site;
     private final Supplier<Mbr> mbr;
     private final Supplier<Epoch> epoch;
@@ -49,8 +49,8 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
     private final long startMicros;
-    private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
-    private final Map<String, PeerStatus> seen = new ConcurrentHashMap<>();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final Map<String, PeerStatus> statusByNode = new ConcurrentHashMap<>();
 
     /**
      * The last known status of a node.
@@ -64,20 +64,20 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     public record PeerStatus(
             NodeAddress node,
             Optional<NodeDescription> description,
-            long atMicros,
-            long aheadMicros,
+            long lastSeenMicros,
+            long clockOffsetMicros,
             boolean reachable,
             String problem) {}
 
     public PeerMonitor(
-            String self,
+            String nodeId,
             Site site,
             Supplier<Mbr> mbr,
             Supplier<Epoch> epoch,
             ChannelCache channels,
             SecurityAlarmSink alarms,
             InstantSource clock) {
-        this.self = self;
+        this.nodeId = nodeId;
         this.site = site;
         this.mbr = mbr;
         this.epoch = epoch;
@@ -97,15 +97,15 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     }
 
     @Override
-    public List<PeerStatus> round() {
-        List<NodeAddress> others = mbr.get().others(self);
-        List<Callable<PeerStatus>> questions = new ArrayList<>();
-        others.forEach(node -> questions.add(() -> ask(node)));
+    public List<PeerStatus> pollAll() {
+        List<NodeAddress> others = mbr.get().others(nodeId);
+        List<Callable<PeerStatus>> calls = new ArrayList<>();
+        others.forEach(node -> calls.add(() -> poll(node)));
         List<PeerStatus> answers = new ArrayList<>();
         try {
-            for (Future<PeerStatus> answer : callers.invokeAll(questions)) {
+            for (Future<PeerStatus> answer : executor.invokeAll(calls)) {
                 PeerStatus now = answer.get();
-                seen.put(now.node().id(), now);
+                statusByNode.put(now.node().id(), now);
                 answers.add(now);
             }
         } catch (InterruptedException e) {
@@ -116,43 +116,45 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         return answers;
     }
 
-    private PeerStatus ask(NodeAddress node) {
+    private PeerStatus poll(NodeAddress node) {
         try {
             long asked = nowMicros();
             NodeDescription description =
-                    new SiteRpcClient(channel(node), TIMEOUT).describe(Optional.of(epoch.get()));
-            requireBelievable(node, description);
+                    new SiteRpcClient(channel(node), POLL_TIMEOUT)
+                            .describe(Optional.of(epoch.get()));
+            requirePlausible(node, description);
             long answered = nowMicros();
-            long said = description.machine().clockMicros();
+            long reported = description.machine().clockMicros();
             return new PeerStatus(
                     node,
                     Optional.of(description),
                     answered,
-                    said == 0 ? 0 : said - (asked + answered) / 2,
+                    reported == 0 ? 0 : reported - (asked + answered) / 2,
                     true,
                     "");
         } catch (RemoteException e) {
             LOG.trace("node {} does not answer: {}", node.id(), e.getMessage());
-            PeerStatus before = seen.get(node.id());
+            PeerStatus before = statusByNode.get(node.id());
             return new PeerStatus(
                     node,
                     before == null ? Optional.empty() : before.description(),
-                    before == null ? 0 : before.atMicros(),
-                    before == null ? 0 : before.aheadMicros(),
+                    before == null ? 0 : before.lastSeenMicros(),
+                    before == null ? 0 : before.clockOffsetMicros(),
                     false,
                     String.valueOf(e.getMessage()));
         }
     }
 
     /** Raises an alarm and rejects a response that has the wrong node id or an impossible epoch. */
-    private void requireBelievable(NodeAddress node, NodeDescription said) throws RemoteException {
+    private void requirePlausible(NodeAddress node, NodeDescription reported)
+            throws RemoteException {
         Epoch own = epoch.get();
         Optional<Epoch> impossible =
-                Stream.of(said.promise(), said.epoch())
+                Stream.of(reported.promise(), reported.epoch())
                         .flatMap(Optional::stream)
                         .filter(e -> !e.mayFollow(own))
                         .findFirst();
-        if (impossible.isEmpty() && said.node().equals(node.id())) {
+        if (impossible.isEmpty() && reported.node().equals(node.id())) {
             return;
         }
         String kind =
@@ -162,7 +164,7 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         String message =
                 impossible
                         .map(e -> "Node " + node.id() + " says epoch " + e + ", here it is " + own)
-                        .orElseGet(() -> "Node " + node.id() + " calls itself " + said.node());
+                        .orElseGet(() -> "Node " + node.id() + " calls itself " + reported.node());
         alarms.raise("node " + node.id(), kind, message);
         throw new RemoteException.Unavailable(message, null);
     }
@@ -174,9 +176,9 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
     /** Returns the last known status of every other node. */
     @Override
     public List<PeerStatus> all() {
-        return mbr.get().others(self).stream()
+        return mbr.get().others(nodeId).stream()
                 .map(n ->
-                        seen.getOrDefault(
+                        statusByNode.getOrDefault(
                                 n.id(),
                                 new PeerStatus(n, Optional.empty(), 0, 0, false, "not asked yet")))
                 .toList();
@@ -188,47 +190,49 @@ public final class PeerMonitor implements SiteDependencies.PeerReports {
         for (PeerStatus node : all()) {
             node.description()
                     .filter(_ -> node.reachable())
-                    .ifPresent(said -> versions.put(node.node().id(), said.version()));
+                    .ifPresent(reported -> versions.put(node.node().id(), reported.version()));
         }
         return versions;
     }
 
     /** Returns the status of a site's other nodes, including storage nodes. */
-    public List<PeerStatus> at(Site which) {
-        return all().stream().filter(s -> mbr.get().allNodes(which).contains(s.node())).toList();
+    public List<PeerStatus> allNodesAt(Site targetSite) {
+        return all().stream()
+                .filter(s -> mbr.get().allNodes(targetSite).contains(s.node()))
+                .toList();
     }
 
     /** Returns the status of a site's other nodes, excluding storage nodes. */
     @Override
-    public List<PeerStatus> of(Site which) {
-        return all().stream().filter(s -> mbr.get().nodes(which).contains(s.node())).toList();
+    public List<PeerStatus> membersAt(Site targetSite) {
+        return all().stream().filter(s -> mbr.get().nodes(targetSite).contains(s.node())).toList();
     }
 
     /** Returns the other site; for the witness, the local site. */
-    public static Site across(Site site) {
+    public static Site counterpartOf(Site site) {
         return site == Site.WITNESS ? Site.LOCAL : site.peer();
     }
 
     /** Returns when the other site last responded; empty for never. */
     @Override
     public Optional<Long> lastContactMicros() {
-        return of(across(site)).stream()
-                .map(PeerStatus::atMicros)
+        return membersAt(counterpartOf(site)).stream()
+                .map(PeerStatus::lastSeenMicros)
                 .filter(at -> at > 0)
                 .max(Long::compare);
     }
 
     /** Returns since when a site has been unreachable; empty while any of its nodes responds. Never before this node's start. */
-    public Optional<Long> silentSince(Site where) {
-        List<PeerStatus> nodes = of(where);
+    public Optional<Long> unreachableSinceMicros(Site targetSite) {
+        List<PeerStatus> nodes = membersAt(targetSite);
         return nodes.stream().anyMatch(PeerStatus::reachable)
                 ? Optional.empty()
                 : nodes.stream()
-                        .map(s -> s.atMicros() > 0 ? s.atMicros() : startMicros)
+                        .map(s -> s.lastSeenMicros() > 0 ? s.lastSeenMicros() : startMicros)
                         .max(Long::compare);
     }
 
     public void close() {
-        callers.shutdownNow();
+        executor.shutdownNow();
     }
 }

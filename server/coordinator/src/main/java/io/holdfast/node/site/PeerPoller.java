@@ -19,57 +19,57 @@ import org.slf4j.LoggerFactory;
 /** Polls the other nodes, and passes their answers and the time to the site state machine. One thread. */
 final class PeerPoller implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerPoller.class);
-    private static final long CALM_MILLIS = 4_000;
-    private static final Set<String> SETTLED = Set.of("ACTIVE", "STANDBY");
+    private static final long MAX_IDLE_INTERVAL_MILLIS = 4_000;
+    private static final Set<String> STABLE_ROLES = Set.of("ACTIVE", "STANDBY");
 
-    private final AtomicLong ticked = new AtomicLong(System.nanoTime());
+    private final AtomicLong lastTickNanos = new AtomicLong(System.nanoTime());
 
-    private final SiteStateMachineDriver controller;
-    private final ClusterStateStore log;
-    private final SiteDependencies.PeerReports watch;
+    private final SiteStateMachineDriver driver;
+    private final ClusterStateStore stateStore;
+    private final SiteDependencies.PeerReports peerReports;
     private final SiteDependencies.Services services;
-    private final SiteSwitchService operations;
+    private final SiteSwitchService switchService;
 
     PeerPoller(
-            SiteStateMachineDriver controller,
-            ClusterStateStore log,
-            SiteDependencies.PeerReports watch,
+            SiteStateMachineDriver driver,
+            ClusterStateStore stateStore,
+            SiteDependencies.PeerReports peerReports,
             SiteDependencies.Services services,
-            SiteSwitchService operations) {
-        this.controller = controller;
-        this.log = log;
-        this.watch = watch;
+            SiteSwitchService switchService) {
+        this.driver = driver;
+        this.stateStore = stateStore;
+        this.peerReports = peerReports;
         this.services = services;
-        this.operations = operations;
+        this.switchService = switchService;
     }
 
     @Override
     public void run() {
-        while (!controller.isClosed()) {
+        while (!driver.isClosed()) {
             try {
-                long round = controller.state().round();
-                List<PeerMonitor.PeerStatus> peers = watch.round();
+                long round = driver.state().round();
+                List<PeerMonitor.PeerStatus> peers = peerReports.pollAll();
                 for (PeerMonitor.PeerStatus seen : peers) {
                     if (seen.reachable()) {
-                        seen.description().ifPresent(d -> report(d, round));
+                        seen.description().ifPresent(d -> postPeerReport(d, round));
                     }
                 }
-                if (controller.mayCommand() && log.leads()) {
-                    services.watchReplication(controller);
+                if (driver.mayCommand() && stateStore.isLeader()) {
+                    services.checkReplication(driver);
                 }
-                operations.goOnAlone();
-                if (controller.epoch().compareTo(controller.state().promise()) > 0) {
+                switchService.continueAloneIfWaived();
+                if (driver.epoch().compareTo(driver.state().promise()) > 0) {
                     // Another node has presented this epoch, and the epoch guard has already
                     // accepted it.
-                    controller.post(
+                    driver.post(
                             new SiteEvent.HigherEpochSeen(
-                                    controller.state().config().self(), controller.epoch()));
+                                    driver.state().config().self(), driver.epoch()));
                 }
                 tick();
-                if (!isSettled(peers)) {
-                    controller.tempo().stir();
+                if (!isClusterIdle(peers)) {
+                    driver.idleBackoff().recordActivity();
                 }
-                rest();
+                sleepUntilNextPoll();
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
@@ -81,62 +81,63 @@ final class PeerPoller implements Runnable {
 
     private void tick() {
         long now = System.nanoTime();
-        controller.post(new SiteEvent.Tick((now - ticked.getAndSet(now)) / 1_000_000));
+        driver.post(new SiteEvent.Tick((now - lastTickNanos.getAndSet(now)) / 1_000_000));
     }
 
-    private void rest() throws InterruptedException {
-        if (!controller.tempo().isCalm()) {
-            Thread.sleep(SiteStateMachineDriver.ROUND);
+    private void sleepUntilNextPoll() throws InterruptedException {
+        if (!driver.idleBackoff().isIdle()) {
+            Thread.sleep(SiteStateMachineDriver.POLL_INTERVAL);
             return;
         }
         // A failed poll ends the idle mode, and several fast polls must still fit in before
         // replication counts as lost.
         long millis =
                 Math.clamp(
-                        controller.state().config().degradeMillis() * 4 / 10,
-                        SiteStateMachineDriver.ROUND.toMillis(),
-                        CALM_MILLIS);
+                        driver.state().config().degradeMillis() * 4 / 10,
+                        SiteStateMachineDriver.POLL_INTERVAL.toMillis(),
+                        MAX_IDLE_INTERVAL_MILLIS);
         // Only the active site applies that timeout.
-        controller
-                .tempo()
-                .rest(
-                        SiteStateMachineDriver.ROUND,
-                        Duration.ofMillis(controller.mayCommand() ? millis : 2 * millis));
-        tick(); // before the next poll, so that the sleep does not count as silence after its responses
+        driver.idleBackoff()
+                .sleep(
+                        SiteStateMachineDriver.POLL_INTERVAL,
+                        Duration.ofMillis(driver.mayCommand() ? millis : 2 * millis));
+        tick(); // before the next poll, so that the sleep does not count as silence after its
+        // responses
     }
 
     /** Whether the cluster is idle, so that polling may slow down. Never with a witness: lease and takeover depend on the polls. */
-    private boolean isSettled(List<PeerMonitor.PeerStatus> peers) {
-        ClusterState record = log.state();
-        return !controller.state().config().profile().isP3()
-                && SETTLED.contains(controller.role())
-                && record.isSeeded()
-                && record.epoch().equals(controller.epoch())
-                && (record.hasOneSite()
-                        || record.repl().mode() == ReplicationStatus.Mode.SYNC
-                                && record.unprotectedPieces().isEmpty())
-                && record.draining().isEmpty()
-                && record.openJobs().isEmpty()
+    private boolean isClusterIdle(List<PeerMonitor.PeerStatus> peers) {
+        ClusterState state = stateStore.state();
+        return !driver.state().config().profile().isP3()
+                && STABLE_ROLES.contains(driver.role())
+                && state.isSeeded()
+                && state.epoch().equals(driver.epoch())
+                && (state.hasOneSite()
+                        || state.repl().mode() == ReplicationStatus.Mode.SYNC
+                                && state.unprotectedPieces().isEmpty())
+                && state.draining().isEmpty()
+                && state.openJobs().isEmpty()
                 && peers.stream()
                         .allMatch(p ->
-                                p.reachable() && p.description().filter(this::isLevel).isPresent());
+                                p.reachable()
+                                        && p.description().filter(this::isInSync).isPresent());
     }
 
-    private boolean isLevel(NodeDescription peer) {
-        return SETTLED.contains(peer.state())
-                && peer.promise().equals(Optional.of(controller.epoch()))
-                && peer.appliedIndex() == log.appliedIndex();
+    private boolean isInSync(NodeDescription peer) {
+        return STABLE_ROLES.contains(peer.state())
+                && peer.promise().equals(Optional.of(driver.epoch()))
+                && peer.appliedIndex() == stateStore.appliedIndex();
     }
 
     private static void pause() {
         try {
-            Thread.sleep(SiteStateMachineDriver.ROUND);
+            Thread.sleep(SiteStateMachineDriver.POLL_INTERVAL);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void report(NodeDescription peer, long round) {
+    private void postPeerReport(NodeDescription peer, long round) {
         SiteRole role;
         try {
             role = SiteRole.valueOf(peer.state());
@@ -151,13 +152,13 @@ final class PeerPoller implements Runnable {
         Epoch lineage =
                 peer.lineage()
                         .map(id ->
-                                controller.lineageEpoch(
+                                driver.lineageEpoch(
                                         id, promise.compareTo(epoch) > 0 ? promise : epoch))
                         .orElse(epoch);
-        SiteStateMachineConfig config = controller.state().config();
+        SiteStateMachineConfig config = driver.state().config();
         // A lineage spans several epochs only if the cluster has, or once had, a witness.
         boolean shared = config.profile().isP3() || config.revision() > 1;
-        controller.post(
+        driver.post(
                 new SiteEvent.PeerReport(
                         peer.node(), promise, role, epoch, shared ? lineage : epoch, round));
     }

@@ -28,35 +28,37 @@ import org.slf4j.LoggerFactory;
  */
 public final class PostRecoveryFailover implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PostRecoveryFailover.class);
-    private static final String ORDER = "take-over.json";
-    private static final Duration LOOK = Duration.ofSeconds(1);
+    private static final String ORDER_FILE = "take-over.json";
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Each attempt consumes an epoch, and agents reject too large an epoch jump. */
-    private static final int TRIES = 10;
+    private static final int MAX_ATTEMPTS = 10;
 
-    private final Path file;
-    private final SiteStateMachineDriver controller;
-    private final SiteDependencies.PeerReports watch;
+    private final Path orderFile;
+    private final SiteStateMachineDriver driver;
+    private final SiteDependencies.PeerReports peerReports;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     private PostRecoveryFailover(
-            Path file, SiteStateMachineDriver controller, SiteDependencies.PeerReports watch) {
-        this.file = file;
-        this.controller = controller;
-        this.watch = watch;
+            Path orderFile,
+            SiteStateMachineDriver driver,
+            SiteDependencies.PeerReports peerReports) {
+        this.orderFile = orderFile;
+        this.driver = driver;
+        this.peerReports = peerReports;
     }
 
     /** Saves a cluster state in a node's data folder, as if the node had closed its lineage. */
-    public static void keep(Path data, LogTail tail) throws IOException {
+    public static void saveTail(Path dataDir, LogTail tail) throws IOException {
         LogTailFile.write(
-                Files.createDirectories(data.resolve("site")).resolve("tail-" + tail.lineage()),
+                Files.createDirectories(dataDir.resolve("site")).resolve("tail-" + tail.lineage()),
                 tail);
     }
 
     /** Reads the saved log tails that have not been handed over to another site. */
-    public static List<LogTail> kept(Path data) throws IOException {
+    public static List<LogTail> readSavedTails(Path dataDir) throws IOException {
         List<LogTail> tails = new ArrayList<>();
-        Path folder = Files.createDirectories(data.resolve("site"));
+        Path folder = Files.createDirectories(dataDir.resolve("site"));
         try (var files = Files.newDirectoryStream(folder, "tail-" + "?".repeat(36))) {
             for (Path file : files) {
                 tails.add(LogTailFile.read(file));
@@ -66,10 +68,10 @@ public final class PostRecoveryFailover implements AutoCloseable {
     }
 
     /** Saves the order to take over with an epoch higher than {@code above}. */
-    public static void order(Path data, Epoch above, String operator, String reason)
+    public static void writeOrder(Path dataDir, Epoch above, String operator, String reason)
             throws IOException {
         DurableFile.write(
-                data.resolve(ORDER),
+                dataDir.resolve(ORDER_FILE),
                 Json.object()
                         .put("above", above.toString())
                         .put("operator", operator)
@@ -80,59 +82,62 @@ public final class PostRecoveryFailover implements AutoCloseable {
     }
 
     /** Executes the saved order, if there is one, on a separate thread. */
-    public static PostRecoveryFailover begin(
-            Path data, SiteStateMachineDriver controller, SiteDependencies.PeerReports watch)
+    public static PostRecoveryFailover start(
+            Path dataDir, SiteStateMachineDriver driver, SiteDependencies.PeerReports peerReports)
             throws IOException {
         PostRecoveryFailover start =
-                new PostRecoveryFailover(data.resolve(ORDER), controller, watch);
-        if (Files.exists(start.file)) {
-            JsonView order = Json.parse(Files.readString(start.file)).view();
+                new PostRecoveryFailover(dataDir.resolve(ORDER_FILE), driver, peerReports);
+        if (Files.exists(start.orderFile)) {
+            JsonView order = Json.parse(Files.readString(start.orderFile)).view();
             Epoch above = Epoch.parse(order.string("above"));
-            Requests.Failover wish =
+            Requests.Failover request =
                     new Requests.Failover(
                             true, order.string("operator"), order.string("reason"), null);
-            Thread.ofVirtual().name("recovered-start").start(() -> start.run(above, wish));
+            Thread.ofVirtual().name("recovered-start").start(() -> start.run(above, request));
         }
         return start;
     }
 
-    private void run(Epoch above, Requests.Failover wish) {
+    private void run(Epoch above, Requests.Failover request) {
         LOG.info(
                 "This node was recovered or moved: it takes over when a majority of its site answers");
         try {
             int tries = 0;
-            while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS)) {
-                SiteState state = controller.state();
+            while (!closed.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                SiteState state = driver.state();
                 if (state.epoch().compareTo(above) > 0) {
-                    Files.delete(file);
+                    Files.delete(orderFile);
                     return;
                 }
                 long answering =
                         1
-                                + watch.of(controller.site()).stream()
+                                + peerReports.membersAt(driver.site()).stream()
                                         .filter(PeerMonitor.PeerStatus::reachable)
                                         .count();
                 if (state.role() == SiteRole.STANDBY
                         && answering >= state.config().ownQuorum()
-                        && tries < TRIES) {
-                    takeOver(wish, ++tries);
+                        && tries < MAX_ATTEMPTS) {
+                    takeOver(request, ++tries);
                 }
             }
         } catch (IOException e) {
-            LOG.warn("Could not delete the completed takeover order {}: {}", file, e.toString());
+            LOG.warn(
+                    "Could not delete the completed takeover order {}: {}",
+                    orderFile,
+                    e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void takeOver(Requests.Failover wish, int number) {
+    private void takeOver(Requests.Failover request, int attempt) {
         try {
-            LOG.warn("Recovered: active in epoch {}", controller.failover(wish).epoch());
+            LOG.warn("Recovered: active in epoch {}", driver.failover(request).epoch());
         } catch (ApiException e) {
             LOG.error(
                     "Takeover attempt {} of {} failed; a restart allows more attempts: {}",
-                    number,
-                    TRIES,
+                    attempt,
+                    MAX_ATTEMPTS,
                     e.getMessage());
         }
     }

@@ -37,22 +37,22 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftGroupMonitor implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupMonitor.class);
-    private static final Duration ROUND = Duration.ofMillis(100);
-    private static final Duration LEASE_ROUND = Duration.ofMillis(500);
-    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration LEASE_INTERVAL = Duration.ofMillis(500);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(30);
 
     private final OwnedThreads threads = new OwnedThreads();
     private final RaftHost raft;
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final Supplier<Mbr> mbr;
-    private final String self;
-    private final Supplier<SiteState> known;
-    private final Consumer<SiteEvent> machine;
-    private final LongConsumer majorityAt;
+    private final String nodeId;
+    private final Supplier<SiteState> siteState;
+    private final Consumer<SiteEvent> eventSink;
+    private final LongConsumer leaseListener;
     private @Nullable UUID lineage;
     private @Nullable Boolean stretched;
     private @Nullable Boolean backupsProtected;
-    private SiteEvent.@Nullable AutoFailover automatic;
+    private SiteEvent.@Nullable AutoFailover lastAutoFailover;
     private @Nullable String leader;
     private long term;
     private volatile boolean closed;
@@ -63,31 +63,31 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
      */
     public RaftGroupMonitor(
             RaftHost raft,
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             Supplier<Mbr> mbr,
-            String self,
-            Supplier<SiteState> known,
-            Consumer<SiteEvent> machine,
-            LongConsumer majorityAt) {
+            String nodeId,
+            Supplier<SiteState> siteState,
+            Consumer<SiteEvent> eventSink,
+            LongConsumer leaseListener) {
         this.raft = raft;
-        this.log = log;
+        this.stateStore = stateStore;
         this.mbr = mbr;
-        this.self = self;
-        this.known = known;
-        this.machine = machine;
-        this.majorityAt = majorityAt;
+        this.nodeId = nodeId;
+        this.siteState = siteState;
+        this.eventSink = eventSink;
+        this.leaseListener = leaseListener;
     }
 
     public void start(IdleBackoff backoff) {
-        threads.start("group-watch", () -> loop(backoff, ROUND, this::round));
-        threads.start("lease", () -> loop(backoff, LEASE_ROUND, this::confirm));
+        threads.start("group-watch", () -> loop(backoff, POLL_INTERVAL, this::poll));
+        threads.start("lease", () -> loop(backoff, LEASE_INTERVAL, this::renewLease));
     }
 
-    private void loop(IdleBackoff backoff, Duration pause, Runnable round) {
+    private void loop(IdleBackoff backoff, Duration interval, Runnable task) {
         while (!closed) {
             try {
-                round.run();
-                backoff.rest(pause, CALM);
+                task.run();
+                backoff.sleep(interval, IDLE_INTERVAL);
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
@@ -105,79 +105,82 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
         return places.size() == Site.values().length;
     }
 
-    private void round() {
+    private void poll() {
         if (!isKnownAsStretched()) {
             // If the group was just stretched, the lease must be valid before the state machine
             // relies on it.
-            confirm();
+            renewLease();
         }
         try {
-            raft.listenIfDemoted(log.lineage());
+            raft.listenIfDemoted(stateStore.lineage());
         } catch (IOException e) {
             LOG.error("This node has no vote any more, and does not listen yet", e);
         }
-        look();
+        reportGroupChanges();
     }
 
     private synchronized boolean isKnownAsStretched() {
         return Boolean.TRUE.equals(stretched);
     }
 
-    private synchronized void look() {
-        UUID now = log.lineage();
-        if (!now.equals(lineage)) {
-            lineage = now;
+    private synchronized void reportGroupChanges() {
+        UUID currentLineage = stateStore.lineage();
+        if (!currentLineage.equals(lineage)) {
+            lineage = currentLineage;
             leader = null;
             term = 0;
         }
-        boolean open = raft.isOpen(now);
+        boolean open = raft.isOpen(currentLineage);
         boolean wide =
                 open
-                        && known.get().config().profile().isP3()
-                        && isStretched(mbr.get(), raft.members(now));
+                        && siteState.get().config().profile().isP3()
+                        && isStretched(mbr.get(), raft.members(currentLineage));
         if (stretched == null || wide != stretched) {
             stretched = wide;
-            machine.accept(new SiteEvent.GroupShape(wide));
+            eventSink.accept(new SiteEvent.GroupShape(wide));
         }
-        if (raft.isLeader(now)) {
-            SiteState machine = known.get();
+        if (raft.isLeader(currentLineage)) {
+            SiteState machine = siteState.get();
             if (machine.config().profile().isP3() && !machine.group().leading()) {
-                term = 0; // report again: the state machine reset its leader flag on joining this lineage
+                term = 0; // report again: the state machine reset its leader flag on joining this
+                // lineage
             }
-            leads(raft.term(now));
+            reportLeading(raft.term(currentLineage));
         } else {
-            follows(raft.leader(now).filter(id -> !id.equals(self)).orElse(""));
+            reportFollowing(
+                    raft.leader(currentLineage).filter(id -> !id.equals(nodeId)).orElse(""));
         }
         if (open) {
-            record(now);
+            reportStateChanges(currentLineage);
         }
     }
 
-    private void record(UUID now) {
-        ClusterState state = log.state();
+    private void reportStateChanges(UUID currentLineage) {
+        ClusterState state = stateStore.state();
         if (!state.isSeeded() || state.epochs().isEmpty()) {
             return;
         }
         StateCommand.EpochChange newest = state.epochs().getLast().change();
-        boolean inThis = newest.lineage().equals(now) && !openedBy(state, newest);
-        if (newest.epoch().compareTo(known.get().epoch()) > 0) {
+        boolean inThis =
+                newest.lineage().equals(currentLineage) && !isFirstOfLineage(state, newest);
+        if (newest.epoch().compareTo(siteState.get().epoch()) > 0) {
             if (inThis) {
-                machine.accept(new SiteEvent.EpochApplied(newest.epoch(), newest.coordinator()));
+                eventSink.accept(new SiteEvent.EpochApplied(newest.epoch(), newest.coordinator()));
             } else {
-                AppliedStateListener.handedOver(now, state).ifPresent(machine);
+                AppliedStateListener.endingSwitchover(currentLineage, state).ifPresent(eventSink);
             }
         }
-        SiteEvent.AutoFailover says = autoFailover(state);
-        if (!says.equals(automatic)) {
-            automatic = says;
-            machine.accept(says);
+        SiteEvent.AutoFailover setting = autoFailover(state);
+        if (!setting.equals(lastAutoFailover)) {
+            lastAutoFailover = setting;
+            eventSink.accept(setting);
         }
         boolean safe =
                 state.repl().mode() == ReplicationStatus.Mode.SYNC
                         && state.awaitedPieces().isEmpty();
         if (backupsProtected == null || safe != backupsProtected) {
             backupsProtected = safe;
-            machine.accept(new SiteEvent.DataStanding(safe));
+            eventSink.accept(new SiteEvent.DataStanding(safe));
         }
     }
 
@@ -186,52 +189,54 @@ public final class RaftGroupMonitor implements RaftHostEventListener, AutoClosea
     }
 
     /** Whether this change is the first of its lineage. Such a change is reported by the code that opened the lineage. */
-    private static boolean openedBy(ClusterState state, StateCommand.EpochChange change) {
+    private static boolean isFirstOfLineage(ClusterState state, StateCommand.EpochChange change) {
         return state.epochs().stream()
                 .map(EpochRecord::change)
                 .noneMatch(c -> c.lineage().equals(change.lineage()) && !c.equals(change));
     }
 
-    private void leads(long now) {
-        if (now != term) {
-            term = now;
-            leader = self;
-            machine.accept(new SiteEvent.RaftLeading(now));
+    private void reportLeading(long newTerm) {
+        if (newTerm != term) {
+            term = newTerm;
+            leader = nodeId;
+            eventSink.accept(new SiteEvent.RaftLeading(newTerm));
         }
     }
 
-    private void follows(String now) {
-        if (!now.equals(leader)) {
+    private void reportFollowing(String newLeader) {
+        if (!newLeader.equals(leader)) {
             term = 0;
-            leader = now;
-            machine.accept(new SiteEvent.RaftFollowing(now));
+            leader = newLeader;
+            eventSink.accept(new SiteEvent.RaftFollowing(newLeader));
         }
     }
 
     @Override
-    public synchronized void leaderReady(UUID of, long now) {
-        if (of.equals(lineage)) {
-            leads(now);
+    public synchronized void leaderReady(UUID lineageId, long newTerm) {
+        if (lineageId.equals(lineage)) {
+            reportLeading(newTerm);
         }
     }
 
     @Override
-    public synchronized void notLeader(UUID of) {
-        if (of.equals(lineage)) {
-            follows("");
+    public synchronized void notLeader(UUID lineageId) {
+        if (lineageId.equals(lineage)) {
+            reportFollowing("");
         }
     }
 
-    private void confirm() {
-        UUID of = log.lineage();
-        if (!raft.isLeader(of) || !isStretched(mbr.get(), raft.members(of))) {
+    private void renewLease() {
+        UUID lineageId = stateStore.lineage();
+        if (!raft.isLeader(lineageId) || !isStretched(mbr.get(), raft.members(lineageId))) {
             return;
         }
-        long in = raft.term(of);
+        long currentTerm = raft.term(lineageId);
         long sent = System.nanoTime();
-        if (raft.confirmLeadership(of, in)) {
-            majorityAt.accept(sent);
-            machine.accept(new SiteEvent.RaftMajority(in, (System.nanoTime() - sent) / 1_000_000));
+        if (raft.confirmLeadership(lineageId, currentTerm)) {
+            leaseListener.accept(sent);
+            eventSink.accept(
+                    new SiteEvent.RaftMajority(
+                            currentTerm, (System.nanoTime() - sent) / 1_000_000));
         }
     }
 

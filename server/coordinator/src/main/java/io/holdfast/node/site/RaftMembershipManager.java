@@ -27,28 +27,28 @@ public final class RaftMembershipManager {
 
     private final Site site;
     private final RaftHost raft;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
     private final Supplier<Mbr> mbr;
 
     public RaftMembershipManager(
             Site site,
             RaftHost raft,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
             Supplier<Mbr> mbr) {
         this.site = site;
         this.raft = raft;
-        this.log = log;
-        this.watch = watch;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
         this.mbr = mbr;
     }
 
     /** Adds every ready node to the Raft group, as a voter or listener according to the active site's layout. */
-    public void adopt() {
-        UUID lineage = log.lineage();
-        Epoch epoch = log.state().epoch();
-        keepStorageNodes(lineage, epoch);
+    public void adoptReadyNodes() {
+        UUID lineage = stateStore.lineage();
+        Epoch epoch = stateStore.state().epoch();
+        syncStorageNodes(lineage, epoch);
         // The other site must learn that the witness is leaving, so its adoption does not wait for
         // the witness.
         boolean leaves =
@@ -58,12 +58,12 @@ public final class RaftMembershipManager {
             adoptStretched(lineage, epoch);
             return;
         }
-        for (PeerMonitor.PeerStatus peer : watch.all()) {
+        for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             Optional<NodeDescription> description = peer.description();
             if (!peer.reachable()
                     || peer.node().isStorageNode()
                     || description.filter(d -> d.site() != Site.WITNESS).isEmpty()
-                    || !log.leads()) {
+                    || !stateStore.isLeader()) {
                 continue;
             }
             tryToAdopt(lineage, epoch, peer.node(), description.get());
@@ -71,25 +71,28 @@ public final class RaftMembershipManager {
     }
 
     /** Keeps each storage node in the group as a listener for as long as the MBR lists it. */
-    private void keepStorageNodes(UUID lineage, Epoch epoch) {
+    private void syncStorageNodes(UUID lineage, Epoch epoch) {
         Predicate<RaftMember> stays = m -> m.voter() || mbr.get().node(m.nodeId()).isPresent();
-        if (log.leads() && !raft.members(lineage).stream().allMatch(stays)) {
+        if (stateStore.isLeader() && !raft.members(lineage).stream().allMatch(stays)) {
             try {
                 raft.changeMembers(lineage, members -> members.stream().filter(stays).toList());
             } catch (IOException e) {
                 LOG.info("A node that was removed still listens: {}", e.getMessage());
             }
         }
-        for (PeerMonitor.PeerStatus peer : watch.all()) {
-            if (peer.node().isStorageNode() && peer.reachable() && log.leads()) {
-                peer.description().ifPresent(said -> tryToAdopt(lineage, epoch, peer.node(), said));
+        for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
+            if (peer.node().isStorageNode() && peer.reachable() && stateStore.isLeader()) {
+                peer.description()
+                        .ifPresent(description ->
+                                tryToAdopt(lineage, epoch, peer.node(), description));
             }
         }
     }
 
-    private void tryToAdopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription said) {
+    private void tryToAdopt(
+            UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description) {
         try {
-            adopt(lineage, epoch, node, said);
+            adopt(lineage, epoch, node, description);
         } catch (RemoteException e) {
             LOG.info("Node {} is not adopted yet: {}", node.id(), e.getMessage());
         } catch (IOException e) {
@@ -99,14 +102,14 @@ public final class RaftMembershipManager {
 
     private void adopt(UUID lineage, Epoch epoch, NodeAddress node, NodeDescription description)
             throws IOException {
-        List<RaftMember> now = raft.members(lineage);
+        List<RaftMember> currentMembers = raft.members(lineage);
         Optional<RaftMember> member =
-                now.stream().filter(m -> m.nodeId().equals(node.id())).findFirst();
+                currentMembers.stream().filter(m -> m.nodeId().equals(node.id())).findFirst();
         boolean belongs =
                 member.isPresent() && member.get().incarnation().equals(description.incarnation());
-        RaftMember next = layout(mbr.get(), site, now, node, description);
+        RaftMember next = membershipFor(mbr.get(), site, currentMembers, node, description);
         if (belongs && node.isStorageNode() && isReady(description, epoch)) {
-            reopen(node, description, new RaftGroupSpec(lineage, now), epoch);
+            reopen(node, description, new RaftGroupSpec(lineage, currentMembers), epoch);
         }
         if (!isReady(description, epoch) || belongs && (member.get().voter() || !next.voter())) {
             return;
@@ -114,11 +117,11 @@ public final class RaftMembershipManager {
         if (member.isPresent() && !belongs) {
             LOG.warn("Node {} lost its storage; it is added again as a new member", node.id());
         }
-        List<RaftMember> members = new ArrayList<>(now);
+        List<RaftMember> members = new ArrayList<>(currentMembers);
         members.removeIf(m -> m.nodeId().equals(node.id()));
         members.add(next);
         if (!belongs) {
-            watch.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
+            peerMonitor.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
         }
         // Replace a member that lost its storage in one step: removing it first could cost the
         // active site its majority.
@@ -128,13 +131,13 @@ public final class RaftMembershipManager {
 
     private boolean isReady(NodeDescription description, Epoch epoch) {
         boolean ours = description.site() == site;
-        boolean rests =
+        boolean stable =
                 switch (description.state()) {
                     case "STANDBY", "WITNESS" -> true;
                     case "ACTIVE", "AWAIT_CONFIRM" -> ours;
                     default -> false;
                 };
-        return rests
+        return stable
                 && description.admitted()
                 && description.promise().filter(p -> p.compareTo(epoch) <= 0).isPresent();
     }
@@ -144,18 +147,18 @@ public final class RaftMembershipManager {
      * the group belongs to this site, and the two-site rules (P2) apply.
      */
     private void adoptStretched(UUID lineage, Epoch epoch) {
-        List<RaftMember> now = raft.members(lineage);
+        List<RaftMember> currentMembers = raft.members(lineage);
         List<RaftMember> missing = new ArrayList<>();
         List<NodeAddress> nodes = new ArrayList<>();
-        boolean stretched = RaftGroupMonitor.isStretched(mbr.get(), now);
-        for (PeerMonitor.PeerStatus peer : watch.all()) {
+        boolean stretched = RaftGroupMonitor.isStretched(mbr.get(), currentMembers);
+        for (PeerMonitor.PeerStatus peer : peerMonitor.all()) {
             if (peer.node().isStorageNode()) {
                 continue;
             }
             Optional<NodeDescription> description = peer.description();
             boolean there =
                     description.isPresent()
-                            && now.stream()
+                            && currentMembers.stream()
                                     .anyMatch(m ->
                                             m.voter()
                                                     && m.nodeId().equals(peer.node().id())
@@ -166,7 +169,11 @@ public final class RaftMembershipManager {
                                                                             .incarnation()));
             if (there) {
                 if (peer.reachable() && isReady(description.get(), epoch)) {
-                    reopen(peer.node(), description.get(), new RaftGroupSpec(lineage, now), epoch);
+                    reopen(
+                            peer.node(),
+                            description.get(),
+                            new RaftGroupSpec(lineage, currentMembers),
+                            epoch);
                 }
                 continue;
             }
@@ -176,21 +183,23 @@ public final class RaftMembershipManager {
                                 peer.node(),
                                 description.get(),
                                 true,
-                                votes(peer.node(), description.get().site())));
+                                leaderPriority(peer.node(), description.get().site())));
                 nodes.add(peer.node());
             } else if (!stretched) {
                 return; // all or none
             }
         }
-        if (missing.isEmpty() || !log.leads()) {
+        if (missing.isEmpty() || !stateStore.isLeader()) {
             return;
         }
-        List<RaftMember> members = new ArrayList<>(now);
+        List<RaftMember> members = new ArrayList<>(currentMembers);
         missing.forEach(a -> members.removeIf(m -> m.nodeId().equals(a.nodeId())));
         members.addAll(missing);
         try {
             for (NodeAddress node : nodes) {
-                watch.client(node).openLineage(new RaftGroupSpec(lineage, members), epoch, true);
+                peerMonitor
+                        .client(node)
+                        .openLineage(new RaftGroupSpec(lineage, members), epoch, true);
             }
             raft.addMembers(lineage, missing);
             LOG.info("Adopted as voters: {}", missing);
@@ -208,7 +217,7 @@ public final class RaftMembershipManager {
             return;
         }
         try {
-            watch.client(node).openLineage(spec, epoch, true);
+            peerMonitor.client(node).openLineage(spec, epoch, true);
             LOG.info("Node {} is back in lineage {}", node.id(), spec.lineage());
         } catch (RemoteException e) {
             LOG.info("Node {} is not back yet: {}", node.id(), e.getMessage());
@@ -216,18 +225,20 @@ public final class RaftMembershipManager {
     }
 
     /** Ranks the active site first, then the passive site, then the witness. */
-    private int votes(NodeAddress node, Site of) {
-        if (of == Site.WITNESS) {
+    private int leaderPriority(NodeAddress node, Site nodeSite) {
+        if (nodeSite == Site.WITNESS) {
             return 0;
         }
-        return of == site ? 1 + SiteSwitchSteps.priority(mbr.get().nodes(site), node.id()) : 1;
+        return nodeSite == site
+                ? 1 + SiteSwitchSteps.leaderPriority(mbr.get().nodes(site), node.id())
+                : 1;
     }
 
     /** Returns a node's vote and priority in a two-site (P2) group, given the current members. */
-    public static RaftMember layout(
+    public static RaftMember membershipFor(
             Mbr mbr,
             Site site,
-            List<RaftMember> now,
+            List<RaftMember> currentMembers,
             NodeAddress node,
             NodeDescription description) {
         if (node.isStorageNode()) {
@@ -235,22 +246,26 @@ public final class RaftMembershipManager {
         }
         if (description.site() == site) {
             return SiteSwitchSteps.member(
-                    node, description, true, SiteSwitchSteps.priority(mbr.nodes(site), node.id()));
+                    node,
+                    description,
+                    true,
+                    SiteSwitchSteps.leaderPriority(mbr.nodes(site), node.id()));
         }
-        List<RaftMember> others = now.stream().filter(m -> !m.nodeId().equals(node.id())).toList();
+        List<RaftMember> others =
+                currentMembers.stream().filter(m -> !m.nodeId().equals(node.id())).toList();
         boolean voter =
                 VoterLayout.passiveMayVote(
                         mbr.nodes(site.peer()).size(),
-                        voters(mbr, site, others),
-                        voters(mbr, site.peer(), others));
+                        countVoters(mbr, site, others),
+                        countVoters(mbr, site.peer(), others));
         return SiteSwitchSteps.member(node, description, voter, 0);
     }
 
-    private static int voters(Mbr mbr, Site of, List<RaftMember> members) {
+    private static int countVoters(Mbr mbr, Site voterSite, List<RaftMember> members) {
         return (int)
                 members.stream()
                         .filter(RaftMember::voter)
-                        .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(of)))
+                        .filter(m -> mbr.siteOf(m.nodeId()).equals(Optional.of(voterSite)))
                         .count();
     }
 }

@@ -17,43 +17,43 @@ final class RunningSiteSwitch {
     final UUID operation;
     final String reason;
     final String operator;
-    final Epoch from;
+    final Epoch fromEpoch;
     final UUID fromLineage;
-    final SwitchoverTimeouts limits;
-    final Set<UUID> stopped = new TreeSet<>();
-    volatile @Nullable String gaveUp;
+    final SwitchoverTimeouts timeouts;
+    final Set<UUID> checkpointedJobs = new TreeSet<>();
+    volatile @Nullable String abortReason;
     final long startNanos = System.nanoTime();
     final List<StepView> steps = new ArrayList<>();
-    final CompletableFuture<Epoch> done = new CompletableFuture<>();
-    long lastNanos = startNanos;
+    final CompletableFuture<Epoch> result = new CompletableFuture<>();
+    long lastStepNanos = startNanos;
 
     RunningSiteSwitch(
             UUID operation,
             String reason,
             String operator,
-            Epoch from,
+            Epoch fromEpoch,
             UUID fromLineage,
-            SwitchoverTimeouts limits) {
+            SwitchoverTimeouts timeouts) {
         this.operation = operation;
         this.reason = reason;
         this.operator = operator;
-        this.from = from;
+        this.fromEpoch = fromEpoch;
         this.fromLineage = fromLineage;
-        this.limits = limits;
+        this.timeouts = timeouts;
     }
 
-    synchronized void step(String name, String detail) {
+    synchronized void recordStep(String name, String detail) {
         long now = System.nanoTime();
-        steps.add(new StepView(name, (now - lastNanos) / 1_000_000, detail));
-        lastNanos = now;
+        steps.add(new StepView(name, (now - lastStepNanos) / 1_000_000, detail));
+        lastStepNanos = now;
     }
 
     synchronized List<StepView> steps() {
         return List.copyOf(steps);
     }
 
-    synchronized MoveView soFar(String doing) {
-        long millis = (System.nanoTime() - lastNanos) / 1_000_000;
-        return new MoveView(operation, steps, doing, millis);
+    synchronized MoveView progress(String currentActivity) {
+        long millis = (System.nanoTime() - lastStepNanos) / 1_000_000;
+        return new MoveView(operation, steps, currentActivity, millis);
     }
 }

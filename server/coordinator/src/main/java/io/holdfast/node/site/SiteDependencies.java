@@ -27,11 +27,11 @@ public final class SiteDependencies {
     /** The status of the other nodes; see {@link PeerMonitor}. */
     interface PeerReports {
         /** Polls every other node now, and stores the results. */
-        List<PeerMonitor.PeerStatus> round();
+        List<PeerMonitor.PeerStatus> pollAll();
 
         List<PeerMonitor.PeerStatus> all();
 
-        List<PeerMonitor.PeerStatus> of(Site which);
+        List<PeerMonitor.PeerStatus> membersAt(Site site);
 
         Optional<Long> lastContactMicros();
     }
@@ -45,17 +45,18 @@ public final class SiteDependencies {
         void askPromise(String member, String candidate, Epoch epoch) throws RemoteException;
 
         /** Whether the witness cannot reach these members either. */
-        boolean askWitness(String witness, Set<String> lost, long term, long question)
+        boolean askWitness(String witness, Set<String> lost, long term, long requestId)
                 throws RemoteException;
 
         /** Transfers this node's Raft leadership to a member of a site. */
-        void prefer(UUID lineage, Site preferred) throws IOException;
+        void transferLeadership(UUID lineage, Site preferred) throws IOException;
 
         /** Retries {@link #transferLeadership} until it succeeds or is no longer wanted. Blocks; logs only the first failure. */
-        default void preferWhile(BooleanSupplier wanted, Supplier<UUID> lineage, Site preferred) {
+        default void transferLeadershipWhile(
+                BooleanSupplier wanted, Supplier<UUID> lineage, Site preferred) {
             for (int attempt = 1; wanted.getAsBoolean(); attempt++) {
                 try {
-                    prefer(lineage.get(), preferred);
+                    transferLeadership(lineage.get(), preferred);
                     return;
                 } catch (IOException | RuntimeException e) {
                     if (attempt == 1) {
@@ -63,7 +64,7 @@ public final class SiteDependencies {
                     }
                 }
                 try {
-                    Thread.sleep(SiteStateMachineDriver.ROUND);
+                    Thread.sleep(SiteStateMachineDriver.POLL_INTERVAL);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return;
@@ -81,9 +82,9 @@ public final class SiteDependencies {
          * @param newestEpoch the newest epoch in the winning log, committed or not; 0 without a log
          * @param summary the result for each member, for operators
          */
-        record Logs(Set<String> members, Epoch newest, String text) {}
+        record Logs(Set<String> members, Epoch newestEpoch, String summary) {}
 
-        void closeLineages(UUID but) throws IOException;
+        void closeLineages(UUID except) throws IOException;
 
         void openLineage(UUID lineage, Epoch epoch, int quorum) throws IOException;
 
@@ -102,21 +103,21 @@ public final class SiteDependencies {
 
     /** The services that run while this site is active. */
     public interface Services {
-        void allow(Epoch epoch);
+        void enable(Epoch epoch);
 
-        void forbid();
+        void disable();
 
         boolean isReady();
 
-        void watchReplication(SiteStateMachineDriver controller);
+        void checkReplication(SiteStateMachineDriver driver);
 
         void commitReplication(ReplicationState state) throws InterruptedException;
 
         boolean awaitCaughtUp() throws InterruptedException;
 
-        boolean isLevel();
+        boolean isInSync();
 
-        boolean lagBounded();
+        boolean isLagBounded();
 
         /** The agent that does an open job, for display. */
         String agentOf(JobRecord job);

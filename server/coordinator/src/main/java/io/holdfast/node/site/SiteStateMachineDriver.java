@@ -64,66 +64,69 @@ import org.slf4j.LoggerFactory;
  */
 public final class SiteStateMachineDriver implements AutoCloseable {
     /** How often the other nodes are polled and the state machine gets a clock tick. */
-    static final Duration ROUND = Duration.ofMillis(300);
+    static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(2);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final long LONG_AGO = Duration.ofDays(1).toNanos();
+    private static final long EXPIRED_LEASE_AGE_NANOS = Duration.ofDays(1).toNanos();
     private static final Logger LOG = LoggerFactory.getLogger(SiteStateMachineDriver.class);
 
     private final OwnedThreads threads = new OwnedThreads();
     private final SiteStateMachineConfig config;
     private final UUID cluster;
     private final Path roleFile;
-    private final EpochGuard guard;
-    private final SiteAckSender sender;
-    private final ClusterStateStore log;
-    private final SiteDependencies.PeerReports watch;
-    private final SiteDependencies.Steps actions;
+    private final EpochGuard epochGuard;
+    private final SiteAckSender ackSender;
+    private final ClusterStateStore stateStore;
+    private final SiteDependencies.PeerReports peerReports;
+    private final SiteDependencies.Steps switchSteps;
     private final SiteDependencies.Services services;
-    private final SiteSwitchService operations;
-    private final LinkedBlockingQueue<SiteEvent> queue = new LinkedBlockingQueue<>();
-    private final Map<String, CompletableFuture<Optional<Epoch>>> asked = new ConcurrentHashMap<>();
+    private final SiteSwitchService switchService;
+    private final LinkedBlockingQueue<SiteEvent> events = new LinkedBlockingQueue<>();
+    private final Map<String, CompletableFuture<Optional<Epoch>>> pendingPromises =
+            new ConcurrentHashMap<>();
 
     /** Single-threaded, so that replication states are committed in the order in which they were decided. */
-    private final ExecutorService replications =
+    private final ExecutorService replicationExecutor =
             Executors.newSingleThreadExecutor(
                     Thread.ofVirtual().name("site-replication").factory());
 
-    private final Map<Long, CompletableFuture<Boolean>> witnessed = new ConcurrentHashMap<>();
-    private final AtomicLong majorityAt = new AtomicLong(System.nanoTime() - LONG_AGO);
-    private final AtomicLong questions = new AtomicLong();
-    private final AtomicBoolean takingBack = new AtomicBoolean();
+    private final Map<Long, CompletableFuture<Boolean>> pendingWitnessQueries =
+            new ConcurrentHashMap<>();
+    private final AtomicLong leaseStartNanos =
+            new AtomicLong(System.nanoTime() - EXPIRED_LEASE_AGE_NANOS);
+    private final AtomicLong witnessQueryIds = new AtomicLong();
+    private final AtomicBoolean rollingBack = new AtomicBoolean();
     private final IdleBackoff backoff;
-    private volatile @Nullable Site preferred;
+    private volatile @Nullable Site preferredSite;
     private volatile SiteState state;
     private volatile String problem = "";
     private volatile boolean closed;
-    private @Nullable Thread decider;
+    private @Nullable Thread eventThread;
 
     public SiteStateMachineDriver(
             SiteStateMachineConfig config,
             UUID cluster,
             Path roleFile,
-            EpochGuard guard,
-            SiteAckSender sender,
-            ClusterStateStore log,
-            SiteDependencies.PeerReports watch,
-            SiteDependencies.Steps actions,
+            EpochGuard epochGuard,
+            SiteAckSender ackSender,
+            ClusterStateStore stateStore,
+            SiteDependencies.PeerReports peerReports,
+            SiteDependencies.Steps switchSteps,
             SiteDependencies.Services services,
-            SiteSwitchService operations,
+            SiteSwitchService switchService,
             IdleBackoff backoff) {
         this.backoff = backoff;
         this.config = config;
         this.cluster = cluster;
         this.roleFile = roleFile;
-        this.guard = guard;
-        this.sender = sender;
-        this.log = log;
-        this.watch = watch;
-        this.actions = actions;
+        this.epochGuard = epochGuard;
+        this.ackSender = ackSender;
+        this.stateStore = stateStore;
+        this.peerReports = peerReports;
+        this.switchSteps = switchSteps;
         this.services = services;
-        this.operations = operations;
+        this.switchService = switchService;
         this.state = SiteState.booting(config);
     }
 
@@ -137,7 +140,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     default -> SiteRole.STANDBY;
                 };
         Epoch lineage = lineageEpoch(durable.lineage(), durable.epoch());
-        log.use(lineageOf(lineage));
+        stateStore.useLineage(lineageOf(lineage));
         post(
                 new SiteEvent.Booted(
                         config.site() == Site.WITNESS && role == SiteRole.STANDBY
@@ -145,11 +148,13 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                                 : role,
                         durable.epoch(),
                         lineage,
-                        guard.max(),
-                        actions.promisedTo(),
+                        epochGuard.max(),
+                        switchSteps.promisedTo(),
                         System.currentTimeMillis())); // unique per start, unlike a test's clock
-        decider = Thread.ofPlatform().name("site-machine").start(this::decide);
-        threads.start("peer-watch", new PeerPoller(this, log, watch, services, operations));
+        eventThread = Thread.ofPlatform().name("site-machine").start(this::runEventLoop);
+        threads.start(
+                "peer-watch",
+                new PeerPoller(this, stateStore, peerReports, services, switchService));
     }
 
     // Current state
@@ -159,7 +164,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /** This node's idle backoff, which applies only while both sites are in their normal state. */
-    public IdleBackoff tempo() {
+    public IdleBackoff idleBackoff() {
         return backoff;
     }
 
@@ -169,7 +174,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     /** The newest epoch that this node has accepted. */
     public Epoch epoch() {
-        return guard.max();
+        return epochGuard.max();
     }
 
     public String problem() {
@@ -177,11 +182,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /** Whether this node serves writes: it leads the active site. */
-    public boolean serves() {
+    public boolean isServing() {
         return mayCommand()
                 && services.isReady()
-                && log.leads()
-                && guard.max().equals(state.epoch());
+                && stateStore.isLeader()
+                && epochGuard.max().equals(state.epoch());
     }
 
     /**
@@ -190,11 +195,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      */
     public boolean mayCommand() {
         SiteState now = state;
-        return now.mayCommand() && (!now.group().stretched() || leaseRuns());
+        return now.mayCommand() && (!now.group().stretched() || isLeaseValid());
     }
 
     /** This node's leadership status in its lineage, as far as Raft knows. */
-    public WriteAckRules.Lead lead() {
+    public WriteAckRules.Lead leadership() {
         if (mayCommand()) {
             return WriteAckRules.Lead.COMMANDS;
         }
@@ -208,20 +213,20 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return again ? WriteAckRules.Lead.LAPSED : WriteAckRules.Lead.LOST;
     }
 
-    private boolean leaseRuns() {
+    private boolean isLeaseValid() {
         long left = state.config().profile().leaseMillis() * 1_000_000;
-        return System.nanoTime() - majorityAt.get() < left;
+        return System.nanoTime() - leaseStartNanos.get() < left;
     }
 
     /** Extends the lease, because a majority has confirmed a request sent at this {@link System#nanoTime}. */
-    public void majorityAt(long sentNanos) {
-        majorityAt.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
+    public void renewLease(long sentNanos) {
+        leaseStartNanos.accumulateAndGet(sentNanos, (a, b) -> b - a > 0 ? b : a);
     }
 
     /** The leader of the active site, as far as this node knows. */
     public Optional<String> activeLeader() {
-        Epoch newest = guard.max();
-        return watch.of(newest.site()).stream()
+        Epoch newest = epochGuard.max();
+        return peerReports.membersAt(newest.site()).stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(s -> s.description().stream())
                 .filter(d -> d.leader() && d.promise().equals(Optional.of(newest)))
@@ -231,7 +236,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     public Optional<Long> lastContactMicros() {
-        return watch.lastContactMicros();
+        return peerReports.lastContactMicros();
     }
 
     UUID lineageOf(Epoch epoch) {
@@ -254,30 +259,31 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     // Operator commands
 
     public PreflightView preflight() {
-        return operations.preflight();
+        return switchService.preflight();
     }
 
     public FailoverView failover(Requests.Failover request) {
-        return operations.failover(request);
+        return switchService.failover(request);
     }
 
     public SwitchoverView switchover(Requests.Switchover request) {
-        return operations.switchover(request);
+        return switchService.switchover(request);
     }
 
-    public Optional<MoveView> move(UUID operation) {
-        return operations.move(operation);
+    public Optional<MoveView> switchProgress(UUID operation) {
+        return switchService.switchProgress(operation);
     }
 
     // Events
 
     public void post(SiteEvent event) {
-        queue.add(event);
+        events.add(event);
     }
 
     /** An agent or a storage reports a higher epoch. Only nodes are trusted with this. */
-    public void higherEpochSeen(Epoch seen) {
-        LOG.warn("An agent or a storage obeys epoch {}; this node knows {}", seen, guard.max());
+    public void onHigherEpoch(Epoch seen) {
+        LOG.warn(
+                "An agent or a storage obeys epoch {}; this node knows {}", seen, epochGuard.max());
         post(new SiteEvent.HigherEpochSeen("", seen));
     }
 
@@ -286,14 +292,15 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      *
      * @return empty if the promise is granted and durable, otherwise the existing promise
      */
-    Optional<Epoch> promiseAsked(String candidate, Epoch epoch) throws IOException {
+    Optional<Epoch> handlePromiseRequest(String candidate, Epoch epoch) throws IOException {
         CompletableFuture<Optional<Epoch>> answer =
-                asked.computeIfAbsent(candidate + "/" + epoch, _ -> new CompletableFuture<>());
+                pendingPromises.computeIfAbsent(
+                        candidate + "/" + epoch, _ -> new CompletableFuture<>());
         post(new SiteEvent.PromiseAsked(candidate, epoch));
         try {
-            return decided(answer, 10, "The site machine did not answer for epoch " + epoch);
+            return awaitDecision(answer, 10, "The site machine did not answer for epoch " + epoch);
         } finally {
-            asked.remove(candidate + "/" + epoch);
+            pendingPromises.remove(candidate + "/" + epoch);
         }
     }
 
@@ -302,25 +309,25 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      *
      * @return whether the witness cannot reach these members either
      */
-    boolean witnessAsked(String candidate, Set<String> lost, long term, long question)
+    boolean handleWitnessQuery(String candidate, Set<String> lost, long term, long requestId)
             throws IOException {
-        long number = questions.incrementAndGet();
+        long number = witnessQueryIds.incrementAndGet();
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        witnessed.put(number, answer);
+        pendingWitnessQueries.put(number, answer);
         // The state machine only echoes the id, so a local one can identify this call.
         post(new SiteEvent.WitnessAsked(candidate, lost, term, number));
         try {
-            return decided(answer, 1, "no answer");
+            return awaitDecision(answer, 1, "no answer");
         } catch (IOException e) {
             throw new SubmitException.Unavailable(
-                    "This node is not a witness in question " + question + ".", e);
+                    "This node is not a witness in question " + requestId + ".", e);
         } finally {
-            witnessed.remove(number);
+            pendingWitnessQueries.remove(number);
         }
     }
 
-    private static <T> T decided(CompletableFuture<T> answer, int seconds, String otherwise)
-            throws IOException {
+    private static <T> T awaitDecision(
+            CompletableFuture<T> answer, int seconds, String errorMessage) throws IOException {
         try {
             return answer.get(seconds, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
@@ -328,23 +335,23 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             throw new IOException("interrupted", e);
         } catch (java.util.concurrent.ExecutionException
                 | java.util.concurrent.TimeoutException e) {
-            throw new IOException(otherwise, e);
+            throw new IOException(errorMessage, e);
         }
     }
 
     // Effects
 
-    private void decide() {
+    private void runEventLoop() {
         while (!closed) {
             SiteEvent event;
             try {
-                event = queue.take();
+                event = events.take();
             } catch (InterruptedException e) {
                 return;
             }
             // Read before publishing the new state, so that a later command is not attributed to
             // this step.
-            RunningSiteSwitch command = operations.current();
+            RunningSiteSwitch command = switchService.currentCommand();
             SiteState before = state;
             SiteStepResult decision;
             try {
@@ -356,7 +363,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
             }
             state = decision.state();
             if (before.role() != state.role()) {
-                backoff.stir();
+                backoff.recordActivity();
                 LOG.info(
                         "Site {}: {} -> {} by {}",
                         config.site().word(),
@@ -371,11 +378,11 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                     LOG.error("Effect {} failed", effect, e);
                     problem = effect.getClass().getSimpleName() + ": " + e.getMessage();
                     if (!(effect instanceof SiteEffect.CommitReplication)) {
-                        operations.failed(command, effect.toString(), e);
+                        switchService.onFailed(command, effect.toString(), e);
                     }
                 }
             }
-            operations.advanced(command, before, state, event);
+            switchService.onStep(command, before, state, event);
         }
     }
 
@@ -384,41 +391,47 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         LOG.debug("perform {}", effect);
         switch (effect) {
             case SiteEffect.PersistPromise(Epoch epoch, String candidate) -> {
-                actions.persistPromise(epoch, candidate);
+                switchSteps.persistPromise(epoch, candidate);
                 post(new SiteEvent.PromiseDurable(config.self(), epoch));
             }
             case SiteEffect.PersistRole(SiteRole role, Epoch epoch, Epoch lineage) ->
                     new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
-            case SiteEffect.CloseAckGate(Epoch epoch) -> sender.gate(epoch);
+            case SiteEffect.CloseAckGate(Epoch epoch) -> ackSender.gate(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
                 // Nothing to do: the peer poller's Describe calls cover both.
             }
             case SiteEffect.AskPromises(Set<String> members, Epoch epoch) ->
-                    aside("promises", () -> askPromises(members, epoch));
+                    runForSwitch("promises", () -> askPromises(members, epoch));
             case SiteEffect.GrantPromise(String candidate, Epoch epoch) ->
-                    answer(candidate, epoch, Optional.empty());
+                    completePromiseRequest(candidate, epoch, Optional.empty());
             case SiteEffect.RefusePromise(String candidate, Epoch promise) ->
-                    answerAll(candidate, promise);
+                    refusePromiseRequests(candidate, promise);
             case SiteEffect.ReadTails(Epoch epoch, Set<String> members) ->
-                    attempt(
+                    runForAttempt(
                             "tails",
                             epoch,
                             () -> {
                                 SiteDependencies.Steps.Logs read =
-                                        actions.readTails(epoch, members);
-                                operations.step("read tails", read.text());
+                                        switchSteps.readTails(epoch, members);
+                                switchService.recordStep("read tails", read.summary());
                                 post(
                                         new SiteEvent.TailsRead(
-                                                epoch, members, read.members(), read.newest()));
+                                                epoch,
+                                                members,
+                                                read.members(),
+                                                read.newestEpoch()));
                             });
-            case SiteEffect.CloseLineage(Epoch but) -> actions.closeLineages(lineageOf(but));
+            case SiteEffect.CloseLineage(Epoch except) ->
+                    switchSteps.closeLineages(lineageOf(except));
             case SiteEffect.OpenLineage(Epoch epoch) ->
-                    attempt(
+                    runForAttempt(
                             "lineage",
                             epoch,
                             () -> {
-                                actions.openLineage(lineageOf(epoch), epoch, config.ownQuorum());
-                                operations.step("open lineage", lineageOf(epoch).toString());
+                                switchSteps.openLineage(
+                                        lineageOf(epoch), epoch, config.ownQuorum());
+                                switchService.recordStep(
+                                        "open lineage", lineageOf(epoch).toString());
                                 post(new SiteEvent.LineageOpen(epoch));
                             });
             case SiteEffect.SeedLineage _ -> {
@@ -429,7 +442,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                             Epoch _,
                             EpochChangeKind kind,
                             String coordinator) ->
-                    attempt(
+                    runForAttempt(
                             "epoch change",
                             epoch,
                             () -> {
@@ -437,38 +450,38 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                                 post(new SiteEvent.EpochChangeCommitted(epoch));
                             });
             case SiteEffect.StartServices(Epoch epoch) -> {
-                log.use(lineageOf(state.lineage()));
-                services.allow(epoch);
+                stateStore.useLineage(lineageOf(state.lineage()));
+                services.enable(epoch);
                 if (state.group().stretched()) {
-                    prefer(config.site());
+                    transferLeadership(config.site());
                 }
             }
-            case SiteEffect.StopServices() -> services.forbid();
+            case SiteEffect.StopServices() -> services.disable();
             case SiteEffect.Drain(Epoch epoch) ->
-                    beforeBarrier(
+                    runBeforeBarrier(
                             "drain",
                             epoch,
-                            () -> operations.planned().drain(epoch),
+                            () -> switchService.switchoverDrain().drain(epoch),
                             new SiteEvent.Drained());
             case SiteEffect.AwaitBarrier(Epoch epoch) ->
-                    beforeBarrier(
+                    runBeforeBarrier(
                             "barrier",
                             epoch,
-                            () -> operations.planned().barrier(epoch),
+                            () -> switchService.switchoverDrain().awaitBarrier(epoch),
                             new SiteEvent.BarrierReached());
             case SiteEffect.AbortDrain(Epoch epoch) ->
-                    aside("abort", () -> operations.abortDrain(epoch));
+                    runForSwitch("abort", () -> switchService.abortDrain(epoch));
             case SiteEffect.TakeBack(Epoch epoch, Epoch parent, String coordinator) ->
-                    takeBack(epoch, parent, coordinator);
+                    rollBackSwitchover(epoch, parent, coordinator);
             case SiteEffect.BeginReconcile(Epoch epoch) ->
-                    background("reconcile", () -> reconcile(epoch));
+                    runInBackground("reconcile", () -> reconcile(epoch));
             case SiteEffect.JoinLineage(Epoch epoch, Epoch lineage) -> {
-                log.use(lineageOf(lineage));
+                stateStore.useLineage(lineageOf(lineage));
                 LOG.info("Waits to be adopted in epoch {}, lineage of {}", epoch, lineage);
             }
             case SiteEffect.CommitReplication(ReplicationState replication) ->
-                    replications.execute(
-                            work(
+                    replicationExecutor.execute(
+                            withErrorHandling(
                                     "replication state",
                                     OnFailure.LOG,
                                     () -> {
@@ -480,21 +493,21 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 // Nothing to do: see SiteState.mayAckUnprotected.
             }
             case SiteEffect.CaptureBarrier() ->
-                    background(
+                    runInBackground(
                             "catch-up",
                             () -> {
                                 if (services.awaitCaughtUp()) {
                                     post(new SiteEvent.CaughtUp());
                                 }
                             });
-            case SiteEffect.Refuse(String reason) -> operations.refused(command, reason);
+            case SiteEffect.Refuse(String reason) -> switchService.onRefused(command, reason);
             case SiteEffect.Ignore ignored -> LOG.debug("Ignored: {}", ignored.reason());
             case SiteEffect.ChangeEpoch(
                             Epoch epoch,
                             Epoch parent,
                             EpochChangeKind kind,
                             String coordinator) ->
-                    attempt(
+                    runForAttempt(
                             "epoch change",
                             epoch,
                             () -> changeEpoch(epoch, parent, kind, coordinator));
@@ -505,15 +518,15 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                             String witness,
                             Set<String> lost,
                             long term,
-                            long question) ->
-                    threads.start("site-witness", () -> askWitness(witness, lost, term, question));
-            case SiteEffect.AnswerWitness(String _, boolean lost, long _, long question) -> {
-                CompletableFuture<Boolean> waiting = witnessed.get(question);
+                            long requestId) ->
+                    threads.start("site-witness", () -> askWitness(witness, lost, term, requestId));
+            case SiteEffect.AnswerWitness(String _, boolean lost, long _, long requestId) -> {
+                CompletableFuture<Boolean> waiting = pendingWitnessQueries.get(requestId);
                 if (waiting != null) {
                     waiting.complete(lost);
                 }
             }
-            case SiteEffect.PreferSite(Site site) -> prefer(site);
+            case SiteEffect.PreferSite(Site site) -> transferLeadership(site);
         }
     }
 
@@ -522,13 +535,14 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /** Runs blocking work on another thread. Its failure fails the running failover or switchover. */
-    private void aside(String what, Work work) {
-        threads.start("site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> true));
+    private void runForSwitch(String name, Work work) {
+        threads.start(
+                "site-" + name, withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> true));
     }
 
     /** Runs work that no failover or switchover depends on. */
-    private void background(String what, Work work) {
-        threads.start("site-" + what, work(what, OnFailure.LOG, work, () -> true));
+    private void runInBackground(String name, Work work) {
+        threads.start("site-" + name, withErrorHandling(name, OnFailure.LOG, work, () -> true));
     }
 
     private enum OnFailure {
@@ -537,37 +551,39 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     }
 
     /** Like {@link #runForSwitch}, but a failure is only logged once the attempt at this epoch is over. */
-    private void attempt(String what, Epoch epoch, Work work) {
+    private void runForAttempt(String name, Epoch epoch, Work work) {
         threads.start(
-                "site-" + what, work(what, OnFailure.FAIL_SWITCH, work, () -> attempts(epoch)));
+                "site-" + name,
+                withErrorHandling(name, OnFailure.FAIL_SWITCH, work, () -> isAttempting(epoch)));
     }
 
     private interface Step {
         /** Runs the step, and returns false if it timed out. */
-        boolean done() throws Exception;
+        boolean run() throws Exception;
     }
 
     /** Runs a switchover step that precedes any promise. If it fails, this site stays active. */
-    private void beforeBarrier(String what, Epoch epoch, Step step, SiteEvent done) {
-        attempt(
-                what,
+    private void runBeforeBarrier(String name, Epoch epoch, Step step, SiteEvent done) {
+        runForAttempt(
+                name,
                 epoch,
                 () -> {
                     try {
-                        post(step.done() ? done : new SiteEvent.BarrierTimeout());
+                        post(step.run() ? done : new SiteEvent.BarrierTimeout());
                     } catch (RuntimeException e) {
                         LOG.warn("The switchover to {} is given up", epoch, e);
-                        operations.failed(operations.current(), what, e);
+                        switchService.onFailed(switchService.currentCommand(), name, e);
                         post(new SiteEvent.BarrierTimeout());
                     }
                 });
     }
 
-    private boolean attempts(Epoch epoch) {
+    private boolean isAttempting(Epoch epoch) {
         return state.attempt().filter(a -> a.epoch().equals(epoch)).isPresent();
     }
 
-    private Runnable work(String what, OnFailure onFailure, Work work, BooleanSupplier wanted) {
+    private Runnable withErrorHandling(
+            String name, OnFailure onFailure, Work work, BooleanSupplier wanted) {
         return () -> {
             try {
                 work.run();
@@ -575,27 +591,28 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 Thread.currentThread().interrupt();
             } catch (Exception e) {
                 if (!wanted.getAsBoolean()) {
-                    LOG.info("Site {}: {} ended: {}", config.site().word(), what, e.getMessage());
+                    LOG.info("Site {}: {} ended: {}", config.site().word(), name, e.getMessage());
                     return;
                 }
-                LOG.error("Site {}: {} failed", config.site().word(), what, e);
-                problem = what + ": " + e.getMessage();
+                LOG.error("Site {}: {} failed", config.site().word(), name, e);
+                problem = name + ": " + e.getMessage();
                 if (onFailure == OnFailure.FAIL_SWITCH) {
-                    operations.failed(operations.current(), what, e);
+                    switchService.onFailed(switchService.currentCommand(), name, e);
                 }
             }
         };
     }
 
-    private void answer(String candidate, Epoch epoch, Optional<Epoch> standing) {
-        CompletableFuture<Optional<Epoch>> waiting = asked.get(candidate + "/" + epoch);
+    private void completePromiseRequest(
+            String candidate, Epoch epoch, Optional<Epoch> existingPromise) {
+        CompletableFuture<Optional<Epoch>> waiting = pendingPromises.get(candidate + "/" + epoch);
         if (waiting != null) {
-            waiting.complete(standing);
+            waiting.complete(existingPromise);
         }
     }
 
-    private void answerAll(String candidate, Epoch promise) {
-        asked.forEach((key, waiting) -> {
+    private void refusePromiseRequests(String candidate, Epoch promise) {
+        pendingPromises.forEach((key, waiting) -> {
             if (key.startsWith(candidate + "/")) {
                 waiting.complete(Optional.of(promise));
             }
@@ -605,15 +622,15 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private void askPromises(Set<String> members, Epoch epoch) {
         for (String member : members) {
             if (!member.equals(config.self())) {
-                background("promise of " + member, () -> askPromise(member, epoch));
+                runInBackground("promise of " + member, () -> askPromise(member, epoch));
             }
         }
     }
 
     private void askPromise(String member, Epoch epoch) throws InterruptedException {
-        while (!closed && attempts(epoch)) {
+        while (!closed && isAttempting(epoch)) {
             try {
-                actions.askPromise(member, config.self(), epoch);
+                switchSteps.askPromise(member, config.self(), epoch);
                 post(new SiteEvent.PromiseDurable(member, epoch));
                 return;
             } catch (RemoteException.Refused e) {
@@ -624,7 +641,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 return;
             } catch (RemoteException e) {
                 LOG.info("Member {} does not promise {} yet: {}", member, epoch, e.getMessage());
-                Thread.sleep(ROUND);
+                Thread.sleep(POLL_INTERVAL);
             }
         }
     }
@@ -634,45 +651,45 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         if (state.role() == SiteRole.DRAINING) {
             handOver(epoch, kind, coordinator);
         } else {
-            operations.promote(epoch, kind);
+            switchService.promote(epoch, kind);
         }
     }
 
     /** Retries while the handover is wanted: all members of this site have promised, so no other will proceed. */
     private void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
-        while (!closed && attempts(epoch)) {
+        while (!closed && isAttempting(epoch)) {
             try {
-                operations.handOver(epoch, kind, coordinator);
+                switchService.handOver(epoch, kind, coordinator);
                 return;
             } catch (IOException e) {
                 LOG.info("The handover to {} continues: {}", epoch, e.getMessage());
             } catch (ApiException e) {
-                throwUnlessLater(e);
+                throwUnlessRetryable(e);
             }
-            Thread.sleep(ROUND);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
     /** Rolls a switchover back, one attempt at a time. Each tick retries until the cluster state names the active site. */
-    private void takeBack(Epoch epoch, Epoch parent, String coordinator) {
-        if (!takingBack.compareAndSet(false, true)) {
+    private void rollBackSwitchover(Epoch epoch, Epoch parent, String coordinator) {
+        if (!rollingBack.compareAndSet(false, true)) {
             return;
         }
         threads.start(
                 "site-take-back",
                 () -> {
                     try {
-                        operations.takeBack(epoch, parent, coordinator);
+                        switchService.rollBackSwitchover(epoch, parent, coordinator);
                     } catch (RuntimeException e) {
                         LOG.info("The switchover is not rolled back: {}", e.getMessage());
                     } finally {
-                        takingBack.set(false);
+                        rollingBack.set(false);
                     }
                 });
     }
 
-    private static void throwUnlessLater(ApiException e) {
+    private static void throwUnlessRetryable(ApiException e) {
         switch (e.kind()) {
             case UNKNOWN, UNAVAILABLE -> LOG.info("Retrying: {}", e.getMessage());
             case REFUSED, STALE_EPOCH, NOT_FOUND, USAGE, FAILED -> throw e;
@@ -683,50 +700,53 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     private void changeEpoch(Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator)
             throws InterruptedException {
         UUID operation = UUID.randomUUID();
-        while (!closed && attempts(epoch)) {
+        while (!closed && isAttempting(epoch)) {
             try {
-                operations.changeEpoch(epoch, parent, kind, coordinator, operation);
+                switchService.changeEpoch(epoch, parent, kind, coordinator, operation);
                 return;
             } catch (ApiException e) {
-                throwUnlessLater(e);
-                Thread.sleep(ROUND);
+                throwUnlessRetryable(e);
+                Thread.sleep(POLL_INTERVAL);
             }
         }
     }
 
     /** Each tick asks again, so a lost response needs no handling. */
-    private void askWitness(String witness, Set<String> lost, long term, long question) {
+    private void askWitness(String witness, Set<String> lost, long term, long requestId) {
         try {
             post(
                     new SiteEvent.WitnessAnswered(
-                            actions.askWitness(witness, lost, term, question), term, question));
+                            switchSteps.askWitness(witness, lost, term, requestId),
+                            term,
+                            requestId));
         } catch (RemoteException | RuntimeException e) {
             LOG.info("The witness does not answer: {}", e.getMessage());
         }
     }
 
     /** Retries until leadership is transferred, this node no longer leads, or another site is preferred. */
-    private void prefer(Site site) {
-        preferred = site;
+    private void transferLeadership(Site site) {
+        preferredSite = site;
         threads.start(
                 "site-prefer",
                 () ->
-                        actions.preferWhile(
-                                () -> !closed && log.leads() && preferred == site,
-                                log::lineage,
+                        switchSteps.transferLeadershipWhile(
+                                () -> !closed && stateStore.isLeader() && preferredSite == site,
+                                stateStore::lineage,
                                 site));
     }
 
     private void reconcile(Epoch epoch) throws InterruptedException {
         while (!closed && state.role() == SiteRole.RECONCILING) {
             try {
-                actions.reconcile(epoch, watch.of(PeerMonitor.across(config.site())));
+                switchSteps.reconcile(
+                        epoch, peerReports.membersAt(PeerMonitor.counterpartOf(config.site())));
                 post(new SiteEvent.ReconcileDone(epoch));
                 return;
             } catch (IOException | RuntimeException e) {
                 LOG.info("Reconciling continues: {}", e.getMessage());
                 problem = "reconcile: " + e.getMessage();
-                Thread.sleep(ROUND);
+                Thread.sleep(POLL_INTERVAL);
             }
         }
     }
@@ -742,20 +762,20 @@ public final class SiteStateMachineDriver implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        replications.shutdownNow();
-        if (decider != null) {
-            decider.interrupt();
+        replicationExecutor.shutdownNow();
+        if (eventThread != null) {
+            eventThread.interrupt();
         }
-        operations.close();
+        switchService.close();
         threads.close();
         // The thread may be writing the role file, which must finish before this returns.
-        if (decider != null && !decider.equals(Thread.currentThread())) {
-            Uninterruptibles.joinUninterruptibly(decider, CLOSE_PATIENCE);
+        if (eventThread != null && !eventThread.equals(Thread.currentThread())) {
+            Uninterruptibles.joinUninterruptibly(eventThread, CLOSE_TIMEOUT);
         }
     }
 
     /** Returns the last known status of every other node. */
     public List<PeerMonitor.PeerStatus> peers() {
-        return watch.all();
+        return peerReports.all();
     }
 }

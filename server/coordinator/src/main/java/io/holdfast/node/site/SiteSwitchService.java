@@ -46,50 +46,52 @@ import org.slf4j.LoggerFactory;
  */
 public final class SiteSwitchService {
     private static final Logger LOG = LoggerFactory.getLogger(SiteSwitchService.class);
-    private static final Duration COMMAND_LIMIT = SwitchoverTimeouts.REST;
-    private static final Duration LOOK = Duration.ofMillis(50);
+    private static final Duration COMMAND_TIMEOUT = SwitchoverTimeouts.HANDOVER_TIMEOUT;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     /** The wait after a restart before continuing without the other site. A merely slow node has responded by then. */
-    private static final Duration ALONE = Duration.ofSeconds(5);
+    private static final Duration CONTINUE_ALONE_DELAY = Duration.ofSeconds(5);
 
-    private final String self;
+    private final String nodeId;
     private final Site site;
-    private final ClusterStateStore log;
-    private final SiteDependencies.PeerReports watch;
-    private final SiteDependencies.Steps actions;
+    private final ClusterStateStore stateStore;
+    private final SiteDependencies.PeerReports peerReports;
+    private final SiteDependencies.Steps switchSteps;
     private final SiteDependencies.Services services;
     private final FailoverPreflight preflight;
-    private final SwitchoverDrain planned;
-    private final Supplier<SiteStateMachineDriver> controller;
-    private @Nullable RunningSiteSwitch running;
-    private @Nullable RunningSiteSwitch finished;
+    private final SwitchoverDrain switchoverDrain;
+    private final Supplier<SiteStateMachineDriver> driver;
+    private @Nullable RunningSiteSwitch runningCommand;
+    private @Nullable RunningSiteSwitch lastFinishedCommand;
 
     /** When the wait to continue alone began; 0 if not waiting. Confined to the peer poller's thread. */
-    private long aloneSince;
+    private long aloneSinceNanos;
 
     public SiteSwitchService(
-            String self,
+            String nodeId,
             String host,
             Site site,
-            ClusterStateStore log,
-            SiteDependencies.PeerReports watch,
-            SiteDependencies.Steps actions,
+            ClusterStateStore stateStore,
+            SiteDependencies.PeerReports peerReports,
+            SiteDependencies.Steps switchSteps,
             SiteDependencies.Services services,
             Supplier<Mbr> mbr,
-            Supplier<SiteStateMachineDriver> controller) {
-        this.self = self;
+            Supplier<SiteStateMachineDriver> driver) {
+        this.nodeId = nodeId;
         this.site = site;
-        this.log = log;
-        this.watch = watch;
-        this.actions = actions;
+        this.stateStore = stateStore;
+        this.peerReports = peerReports;
+        this.switchSteps = switchSteps;
         this.services = services;
-        this.preflight = new FailoverPreflight(self, host, site, log, watch, mbr);
-        this.planned = new SwitchoverDrain(self, log, services, this::current, this::step);
-        this.controller = controller;
+        this.preflight = new FailoverPreflight(nodeId, host, site, stateStore, peerReports, mbr);
+        this.switchoverDrain =
+                new SwitchoverDrain(
+                        nodeId, stateStore, services, this::currentCommand, this::recordStep);
+        this.driver = driver;
     }
 
-    SwitchoverDrain planned() {
-        return planned;
+    SwitchoverDrain switchoverDrain() {
+        return switchoverDrain;
     }
 
     // Pre-flight
@@ -98,7 +100,7 @@ public final class SiteSwitchService {
         if (site == Site.WITNESS) {
             throw refusal("a witness stores no backup and is never active");
         }
-        return preflight.look(controller.get());
+        return preflight.check(driver.get());
     }
 
     // Failover
@@ -107,48 +109,48 @@ public final class SiteSwitchService {
         if (site == Site.WITNESS) {
             throw refusal("a witness stores no backup and is never active");
         }
-        RunningSiteSwitch mine =
-                begin(
+        RunningSiteSwitch command =
+                beginOrJoin(
                         request.operation(),
                         "failover: " + request.reason(),
                         request.operator(),
-                        request.force() && FailoverPreflight.handsOver(controller.get().state()),
+                        request.force() && FailoverPreflight.isHandingOver(driver.get().state()),
                         SwitchoverTimeouts.DEFAULT);
-        if (!mine.done.isDone() && mine.steps().isEmpty()) {
+        if (!command.result.isDone() && command.steps().isEmpty()) {
             PreflightView before = preflight();
-            mine.step("pre-flight", String.join("; ", before.seen()));
+            command.recordStep("pre-flight", String.join("; ", before.seen()));
             if (before.verdict() == PreflightView.Verdict.REFUSED
                     || before.verdict() == PreflightView.Verdict.NEEDS_FORCE && !request.force()) {
-                fail(mine, refusal(String.join("; ", before.refusals())));
+                fail(command, refusal(String.join("; ", before.refusals())));
             } else {
                 List<SiteEvent.Sight> sights =
-                        watch.of(site.peer()).stream()
+                        peerReports.membersAt(site.peer()).stream()
                                 .filter(PeerMonitor.PeerStatus::reachable)
                                 .flatMap(p -> p.description().stream())
                                 .map(d ->
                                         new SiteEvent.Sight(
                                                 d.node(),
                                                 SiteRole.valueOf(d.state()),
-                                                d.promise().orElse(mine.from)))
+                                                d.promise().orElse(command.fromEpoch)))
                                 .toList();
-                controller.get().post(new SiteEvent.OperatorFailover(request.force(), sights));
+                driver.get().post(new SiteEvent.OperatorFailover(request.force(), sights));
             }
         }
-        Epoch opened = await(mine, "failover", COMMAND_LIMIT);
-        ClusterState state = log.state();
-        StateQueries lookup = StateQueries.in(state);
+        Epoch opened = await(command, "failover", COMMAND_TIMEOUT);
+        ClusterState state = stateStore.state();
+        StateQueries queries = StateQueries.of(state);
         return new FailoverView(
-                mine.operation,
-                mine.steps(),
-                mine.steps().stream().mapToLong(StepView::millis).sum(),
-                mine.from.toString(),
+                command.operation,
+                command.steps(),
+                command.steps().stream().mapToLong(StepView::millis).sum(),
+                command.fromEpoch.toString(),
                 opened.toString(),
-                mine.fromLineage,
-                log.lineage(),
-                ApiViewFactory.lossLedger(state, watch.lastContactMicros()),
-                ApiViewFactory.rewritten(lookup),
-                ApiViewFactory.goOn(lookup, site),
-                ApiViewFactory.suspended(lookup, site));
+                command.fromLineage,
+                stateStore.lineage(),
+                ApiViewFactory.lossLedger(state, peerReports.lastContactMicros()),
+                ApiViewFactory.resolvedIdentifiers(queries),
+                ApiViewFactory.backedUpClients(queries, site),
+                ApiViewFactory.suspendedClients(queries, site));
     }
 
     /**
@@ -156,30 +158,35 @@ public final class SiteSwitchService {
      * waived ({@link SiteWaitWaiver}), fails over into a new epoch instead, but never while a node there responds. See ADR
      * 0009.
      */
-    void goOnAlone() {
-        SiteState state = controller.get().state();
+    void continueAloneIfWaived() {
+        SiteState state = driver.get().state();
         boolean waits =
-                state.role() == SiteRole.AWAIT_CONFIRM && !state.group().stretched() && log.leads();
-        Optional<SiteWaitWaiver> word =
-                waits ? SiteWaitWaiver.of(log.state(), site) : Optional.empty();
-        if (word.isEmpty()) {
-            aloneSince = 0;
+                state.role() == SiteRole.AWAIT_CONFIRM
+                        && !state.group().stretched()
+                        && stateStore.isLeader();
+        Optional<SiteWaitWaiver> waiver =
+                waits ? SiteWaitWaiver.of(stateStore.state(), site) : Optional.empty();
+        if (waiver.isEmpty()) {
+            aloneSinceNanos = 0;
             return;
         }
         long now = System.nanoTime();
-        if (aloneSince == 0) {
-            aloneSince = now;
-        } else if (now - aloneSince > ALONE.toNanos()) {
-            aloneSince = now;
-            Requests.Failover wish =
-                    new Requests.Failover(false, word.get().who(), word.get().why(), null);
+        if (aloneSinceNanos == 0) {
+            aloneSinceNanos = now;
+        } else if (now - aloneSinceNanos > CONTINUE_ALONE_DELAY.toNanos()) {
+            aloneSinceNanos = now;
+            Requests.Failover request =
+                    new Requests.Failover(
+                            false, waiver.get().operator(), waiver.get().reason(), null);
             Thread.ofVirtual()
                     .name("go-on-alone")
                     .start(() -> {
                         try {
-                            FailoverView done = failover(wish);
+                            FailoverView done = failover(request);
                             LOG.warn(
-                                    "Continues alone in epoch {}: {}", done.epoch(), wish.reason());
+                                    "Continues alone in epoch {}: {}",
+                                    done.epoch(),
+                                    request.reason());
                         } catch (ApiException e) {
                             LOG.info("Does not continue alone yet: {}", e.getMessage());
                         }
@@ -188,10 +195,10 @@ public final class SiteSwitchService {
     }
 
     private ApiException refusal(String message) {
-        SiteStateMachineDriver c = controller.get();
+        SiteStateMachineDriver c = driver.get();
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Refused at node " + self + ": " + message,
+                "Refused at node " + nodeId + ": " + message,
                 "See: holdfast status",
                 c.epoch().toString(),
                 c.role(),
@@ -199,78 +206,84 @@ public final class SiteSwitchService {
     }
 
     /** @param rollsBack whether this command aborts a switchover that is only waiting for the other site */
-    private synchronized RunningSiteSwitch begin(
-            @Nullable UUID wanted,
+    private synchronized RunningSiteSwitch beginOrJoin(
+            @Nullable UUID operationId,
             String reason,
             String operator,
-            boolean takesBack,
-            SwitchoverTimeouts limits) {
-        UUID operation = wanted == null ? UUID.randomUUID() : wanted;
-        RunningSiteSwitch last = finished;
+            boolean rollsBack,
+            SwitchoverTimeouts timeouts) {
+        UUID operation = operationId == null ? UUID.randomUUID() : operationId;
+        RunningSiteSwitch last = lastFinishedCommand;
         if (last != null && last.operation.equals(operation)) {
             return last;
         }
-        RunningSiteSwitch now = running;
-        if (now != null && !now.done.isDone()) {
-            if (now.operation.equals(operation)) {
-                return now;
+        RunningSiteSwitch command = runningCommand;
+        if (command != null && !command.result.isDone()) {
+            if (command.operation.equals(operation)) {
+                return command;
             }
-            if (takesBack) {
-                fail(now, refusal("it was rolled back by a forced failover"));
-                return begun(operation, reason, operator, limits);
+            if (rollsBack) {
+                fail(command, refusal("it was rolled back by a forced failover"));
+                return newCommand(operation, reason, operator, timeouts);
             }
-            throw refusal("another change of the active site is in progress (" + now.reason + ")");
+            throw refusal(
+                    "another change of the active site is in progress (" + command.reason + ")");
         }
-        return begun(operation, reason, operator, limits);
+        return newCommand(operation, reason, operator, timeouts);
     }
 
-    private synchronized RunningSiteSwitch begun(
-            UUID operation, String reason, String operator, SwitchoverTimeouts limits) {
-        SiteStateMachineDriver c = controller.get();
+    private synchronized RunningSiteSwitch newCommand(
+            UUID operation, String reason, String operator, SwitchoverTimeouts timeouts) {
+        SiteStateMachineDriver c = driver.get();
         RunningSiteSwitch next =
                 new RunningSiteSwitch(
-                        operation, reason, operator, c.state().epoch(), log.lineage(), limits);
-        running = next;
+                        operation,
+                        reason,
+                        operator,
+                        c.state().epoch(),
+                        stateStore.lineage(),
+                        timeouts);
+        runningCommand = next;
         return next;
     }
 
-    private static void fail(RunningSiteSwitch mine, RuntimeException why) {
-        mine.done.completeExceptionally(why);
+    private static void fail(RunningSiteSwitch command, RuntimeException cause) {
+        command.result.completeExceptionally(cause);
     }
 
     /** Releases the callers that wait for a command, when the node stops. */
     void close() {
-        RunningSiteSwitch mine = current();
-        if (mine != null) {
-            mine.done.completeExceptionally(
+        RunningSiteSwitch command = currentCommand();
+        if (command != null) {
+            command.result.completeExceptionally(
                     new ApiException(
                             ApiException.Kind.UNKNOWN,
-                            "Node " + self + " is stopping",
+                            "Node " + nodeId + " is stopping",
                             "See: holdfast status"));
         }
     }
 
-    private Epoch await(RunningSiteSwitch mine, String what, Duration limit) {
+    private Epoch await(RunningSiteSwitch command, String name, Duration timeout) {
         try {
-            return mine.done.get(limit.toSeconds(), TimeUnit.SECONDS);
+            return command.result.get(timeout.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ApiException api) {
                 throw api;
             }
             throw new ApiException(
                     ApiException.Kind.FAILED,
-                    "The " + what + " failed: " + e.getMessage(),
-                    "See: holdfast status, and the log of node " + self);
+                    "The " + name + " failed: " + e.getMessage(),
+                    "See: holdfast status, and the log of node " + nodeId);
         } catch (TimeoutException e) {
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
-                    "The " + what + " did not end within " + limit.toSeconds() + " s",
-                    "See: holdfast status; repeat with the same operation id " + mine.operation);
+                    "The " + name + " did not end within " + timeout.toSeconds() + " s",
+                    "See: holdfast status; repeat with the same operation id " + command.operation);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ApiException(
                     ApiException.Kind.UNKNOWN,
-                    "Interrupted during the " + what,
+                    "Interrupted during the " + name,
                     "See: holdfast status");
         }
     }
@@ -278,27 +291,33 @@ public final class SiteSwitchService {
     // Progress
 
     /** The progress of one of the two newest commands; otherwise empty. Does not block. */
-    Optional<MoveView> move(UUID operation) {
-        return known(operation).map(c -> c.soFar(doing(c, controller.get().state())));
+    Optional<MoveView> switchProgress(UUID operation) {
+        return findCommand(operation)
+                .map(c -> c.progress(currentActivity(c, driver.get().state())));
     }
 
-    private synchronized Optional<RunningSiteSwitch> known(UUID operation) {
-        return Stream.of(Optional.ofNullable(running), Optional.ofNullable(finished))
+    private synchronized Optional<RunningSiteSwitch> findCommand(UUID operation) {
+        return Stream.of(
+                        Optional.ofNullable(runningCommand),
+                        Optional.ofNullable(lastFinishedCommand))
                 .flatMap(Optional::stream)
                 .filter(c -> c.operation.equals(operation))
                 .findFirst();
     }
 
-    private static String doing(RunningSiteSwitch command, SiteState state) {
-        return switch (command.done.state()) {
+    private static String currentActivity(RunningSiteSwitch command, SiteState state) {
+        return switch (command.result.state()) {
             case RUNNING ->
-                    state.attempt().map(SiteState.Attempt::stage).map(s -> words(s)).orElse("");
+                    state.attempt()
+                            .map(SiteState.Attempt::stage)
+                            .map(s -> describeStage(s))
+                            .orElse("");
             case SUCCESS -> "waits until the new active site is ready";
             case FAILED, CANCELLED -> "";
         };
     }
 
-    private static String words(SiteState.Stage stage) {
+    private static String describeStage(SiteState.Stage stage) {
         return switch (stage) {
             case PROMISES, SEAL -> "collects votes";
             case TAILS -> "reads the logs";
@@ -313,166 +332,180 @@ public final class SiteSwitchService {
 
     // Callbacks from the driver
 
-    void step(String name, String detail) {
-        RunningSiteSwitch now = current();
-        if (now != null) {
-            now.step(name, detail);
+    void recordStep(String name, String detail) {
+        RunningSiteSwitch command = currentCommand();
+        if (command != null) {
+            command.recordStep(name, detail);
         }
     }
 
-    synchronized @Nullable RunningSiteSwitch current() {
-        return running;
+    synchronized @Nullable RunningSiteSwitch currentCommand() {
+        return runningCommand;
     }
 
-    void refused(@Nullable RunningSiteSwitch now, String reason) {
-        if (now != null && !now.done.isDone()) {
+    void onRefused(@Nullable RunningSiteSwitch command, String reason) {
+        if (command != null && !command.result.isDone()) {
             // A switchover is refused while replication lags too far behind.
             boolean lags =
-                    controller.get().role().equals("ACTIVE")
-                            && !log.state().awaitedPieces().isEmpty();
-            fail(now, refusal(reason + (lags ? SwitchoverDrain.waitsFor(log.state()) : "")));
+                    driver.get().role().equals("ACTIVE")
+                            && !stateStore.state().awaitedPieces().isEmpty();
+            fail(
+                    command,
+                    refusal(
+                            reason
+                                    + (lags
+                                            ? SwitchoverDrain.describeBacklog(stateStore.state())
+                                            : "")));
         }
     }
 
-    void failed(@Nullable RunningSiteSwitch now, String what, Throwable why) {
-        if (now != null && !now.done.isDone()) {
-            fail(now, new IllegalStateException(what + ": " + why.getMessage(), why));
+    void onFailed(@Nullable RunningSiteSwitch command, String name, Throwable cause) {
+        if (command != null && !command.result.isDone()) {
+            fail(command, new IllegalStateException(name + ": " + cause.getMessage(), cause));
         }
     }
 
     /** Called after each step of the state machine, with the command that was running when the step began. */
-    void advanced(
-            @Nullable RunningSiteSwitch now, SiteState before, SiteState after, SiteEvent event) {
-        if (now == null || now.done.isDone() || before.role() == after.role()) {
+    void onStep(
+            @Nullable RunningSiteSwitch command,
+            SiteState before,
+            SiteState after,
+            SiteEvent event) {
+        if (command == null || command.result.isDone() || before.role() == after.role()) {
             return;
         }
         if (before.role() == SiteRole.DRAINING
                 && after.role() == SiteRole.STANDBY
                 && event instanceof SiteEvent.Tick) {
             fail(
-                    now,
+                    command,
                     new ApiException(
                             ApiException.Kind.UNKNOWN,
                             "The switchover stalled: the cluster state decides which site becomes active",
                             "See: holdfast status"));
             return;
         }
-        if (before.role() == SiteRole.DRAINING && handedOver(before, after)) {
-            finish(now, after.promise());
+        if (before.role() == SiteRole.DRAINING && isHandedOver(before, after)) {
+            finish(command, after.promise());
             return;
         }
         switch (after.role()) {
-            case SEALING -> now.step("seal", "collects votes for the failover");
+            case SEALING -> command.recordStep("seal", "collects votes for the failover");
             case PROMOTING ->
-                    now.step(
+                    command.recordStep(
                             before.role() == SiteRole.SEALING ? "promises" : "lease",
                             before.role() == SiteRole.SEALING
-                                    ? "durable on a quorum: " + promises(after)
+                                    ? "durable on a quorum: " + formatPromises(after)
                                     : "waits for the old leader's lease to expire");
             case ACTIVE -> {
                 boolean taken =
                         before.role() == SiteRole.PROMOTING
                                 || before.role() == SiteRole.AWAIT_CONFIRM
-                                        && after.epoch().compareTo(now.from) > 0;
+                                        && after.epoch().compareTo(command.fromEpoch) > 0;
                 // An aborted switchover is completed by abortDrain, since the cluster state is
                 // draining until then.
                 if (taken) {
-                    finish(now, after.epoch());
+                    finish(command, after.epoch());
                 }
             }
             case FENCED, RECONCILING ->
-                    fail(now, refusal("a higher epoch was seen: " + after.promise()));
+                    fail(command, refusal("a higher epoch was seen: " + after.promise()));
             case BOOT, AWAIT_CONFIRM, STANDBY, DRAINING, WITNESS -> {}
         }
     }
 
-    private String notLevel(RunningSiteSwitch now) {
+    private String barrierTimeoutMessage(RunningSiteSwitch command) {
         return "the other site did not catch up within "
-                + now.limits.barrier().toSeconds()
+                + command.timeouts.barrier().toSeconds()
                 + " s; the switchover is rolled back, and epoch "
-                + now.from
+                + command.fromEpoch
                 + " continues"
-                + (now.stopped.isEmpty()
+                + (command.checkpointedJobs.isEmpty()
                         ? ""
                         : ", with a new job for each that was checkpointed ("
-                                + now.stopped.size()
+                                + command.checkpointedJobs.size()
                                 + ")")
                 + ". Repair the WAN link, or wait for replication to finish,"
                 + " then run switchover again; --barrier waits longer."
-                + SwitchoverDrain.waitsFor(log.state());
+                + SwitchoverDrain.describeBacklog(stateStore.state());
     }
 
     /** Whether the switchover's epoch was committed here, or seen active at the other site. */
-    private static boolean handedOver(SiteState before, SiteState after) {
+    private static boolean isHandedOver(SiteState before, SiteState after) {
         return after.role() != SiteRole.ACTIVE
                 && before.attempt().filter(a -> a.epoch().equals(after.promise())).isPresent();
     }
 
-    private static String promises(SiteState state) {
+    private static String formatPromises(SiteState state) {
         return state.attempt()
                 .map(a -> a.promises().stream().collect(Collectors.joining(", ")))
                 .orElse("");
     }
 
-    private synchronized void finish(RunningSiteSwitch now, Epoch epoch) {
-        finished = now;
-        now.done.complete(epoch);
+    private synchronized void finish(RunningSiteSwitch command, Epoch epoch) {
+        lastFinishedCommand = command;
+        command.result.complete(epoch);
     }
 
     // Promotion
 
     /** Seeds the new lineage from the longest tail and opens its epoch. */
     void promote(Epoch epoch, EpochChangeKind kind) throws IOException, InterruptedException {
-        RunningSiteSwitch now = current();
+        RunningSiteSwitch command = currentCommand();
         boolean forced = kind == EpochChangeKind.FORCED;
-        String reason = forced && now != null ? now.reason : words(kind);
-        String operator = now == null ? "node " + self : now.operator;
-        UUID lineage = controller.get().lineageOf(epoch);
+        String reason = forced && command != null ? command.reason : defaultReason(kind);
+        String operator = command == null ? "node " + nodeId : command.operator;
+        UUID lineage = driver.get().lineageOf(epoch);
         ClusterState state =
-                actions.seed(lineage, epoch, kind, reason, operator, forced ? lastContact() : 0);
-        log.use(lineage);
-        step("epoch change", "committed in lineage " + lineage);
-        log.submitOnceLed(
-                StateQueries.in(state).suspensions(site), operation("suspended/" + epoch));
-        step("rewrite map", site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
+                switchSteps.seed(
+                        lineage, epoch, kind, reason, operator, forced ? lastContactMicros() : 0);
+        stateStore.useLineage(lineage);
+        recordStep("epoch change", "committed in lineage " + lineage);
+        stateStore.submitAfterElection(
+                StateQueries.of(state).suspensionCommand(site),
+                operationIdFor("suspended/" + epoch));
+        recordStep(
+                "rewrite map",
+                site == Site.DR ? "addresses lead to DR" : "addresses lead to local");
     }
 
     /** Commits an epoch change within the same lineage (P3). The state machine is notified when it is applied. */
     void changeEpoch(
             Epoch epoch, Epoch parent, EpochChangeKind kind, String coordinator, UUID operation) {
-        RunningSiteSwitch now = current();
-        RunningSiteSwitch asker = now == null || now.done.isDone() ? null : now;
+        RunningSiteSwitch command = currentCommand();
+        RunningSiteSwitch asker = command == null || command.result.isDone() ? null : command;
         String reason =
                 switch (kind) {
                     case AUTOMATIC ->
                             "failover: automatic; site "
                                     + parent.site().word()
                                     + " was lost at node "
-                                    + self
+                                    + nodeId
                                     + " and at the witness";
-                    case FORCED, PLANNED, FIRST -> asker != null ? asker.reason : words(kind);
+                    case FORCED, PLANNED, FIRST ->
+                            asker != null ? asker.reason : defaultReason(kind);
                 };
-        UUID lineage = log.lineage();
-        log.changeEpoch(
+        UUID lineage = stateStore.lineage();
+        stateStore.changeEpoch(
                 new StateCommand.EpochChange(
                         epoch,
                         lineage,
                         Optional.of(lineage),
                         0,
-                        log.appliedIndex(),
+                        stateStore.appliedIndex(),
                         ByteString.EMPTY,
                         kind,
                         coordinator,
                         reason,
-                        asker != null ? asker.operator : "node " + self,
-                        kind.losesASite() ? lastContact() : 0),
+                        asker != null ? asker.operator : "node " + nodeId,
+                        kind.losesASite() ? lastContactMicros() : 0),
                 parent,
                 operation);
-        step("epoch change", epoch + " committed in the same lineage");
+        recordStep("epoch change", epoch + " committed in the same lineage");
     }
 
     /** Returns the reason to record when no operator's command is waiting at this node. */
-    private static String words(EpochChangeKind kind) {
+    private static String defaultReason(EpochChangeKind kind) {
         return switch (kind) {
             case FIRST -> "init";
             case PLANNED -> "switchover";
@@ -482,20 +515,20 @@ public final class SiteSwitchService {
     }
 
     /** Returns when the lost site last responded, for the loss ledger; 0 if not since this node started. */
-    private long lastContact() {
-        return watch.lastContactMicros().orElse(0L);
+    private long lastContactMicros() {
+        return peerReports.lastContactMicros().orElse(0L);
     }
 
-    private static UUID operation(String what) {
-        return UUID.nameUUIDFromBytes(what.getBytes(StandardCharsets.UTF_8));
+    private static UUID operationIdFor(String name) {
+        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
     }
 
     // Switchover
 
-    private boolean standsBy(NodeDescription peer) {
+    private boolean isStandby(NodeDescription peer) {
         return peer.epoch()
                 .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
-                .filter(sight -> sight.standsByIn(controller.get().state().epoch()))
+                .filter(sight -> sight.standsByIn(driver.get().state().epoch()))
                 .isPresent();
     }
 
@@ -509,65 +542,65 @@ public final class SiteSwitchService {
         if (target == site) {
             throw refusal("site " + site.word() + " is active already");
         }
-        ReturnedSiteViews.requireSigned(log.state(), controller.get().role());
-        StateQueries before = StateQueries.in(log.state());
+        ReturnedSiteViews.requireReportsSigned(stateStore.state(), driver.get().role());
+        StateQueries before = StateQueries.of(stateStore.state());
         List<String> suspendedBefore =
-                ApiViewFactory.suspended(before, site).stream().map(s -> s.name()).toList();
-        RunningSiteSwitch mine =
-                begin(
+                ApiViewFactory.suspendedClients(before, site).stream().map(s -> s.name()).toList();
+        RunningSiteSwitch command =
+                beginOrJoin(
                         request.operation(),
                         "switchover: " + request.reason(),
                         request.operator(),
                         false,
                         SwitchoverTimeouts.of(request));
-        if (!mine.done.isDone() && mine.steps().isEmpty()) {
-            watch.round();
+        if (!command.result.isDone() && command.steps().isEmpty()) {
+            peerReports.pollAll();
             String coordinator =
-                    watch.of(target).stream()
+                    peerReports.membersAt(target).stream()
                             .filter(PeerMonitor.PeerStatus::reachable)
-                            .filter(p -> p.description().filter(this::standsBy).isPresent())
+                            .filter(p -> p.description().filter(this::isStandby).isPresent())
                             .map(p -> p.node().id())
                             .findFirst()
                             .orElse("nobody at site " + target.word());
-            mine.step("pre-flight", "coordinator " + coordinator);
-            controller
-                    .get()
+            command.recordStep("pre-flight", "coordinator " + coordinator);
+            driver.get()
                     .post(
                             new SiteEvent.OperatorSwitchover(
                                     coordinator,
-                                    services.lagBounded(),
-                                    watch.of(site).stream()
+                                    services.isLagBounded(),
+                                    peerReports.membersAt(site).stream()
                                             .filter(p -> !p.reachable())
                                             .map(p -> p.node().id())
                                             .collect(Collectors.toSet())));
         }
-        Epoch opened = await(mine, "switchover", mine.limits.whole());
-        awaitTarget(mine, target, opened);
-        StateQueries lookup = StateQueries.in(log.state());
+        Epoch opened = await(command, "switchover", command.timeouts.total());
+        awaitTarget(command, target, opened);
+        StateQueries queries = StateQueries.of(stateStore.state());
         return new SwitchoverView(
-                mine.operation,
-                mine.steps(),
+                command.operation,
+                command.steps(),
                 site.word(),
                 target.word(),
-                mine.from.toString(),
+                command.fromEpoch.toString(),
                 opened.toString(),
-                mine.fromLineage,
-                controller.get().state().group().stretched()
-                        ? log.lineage()
-                        : controller.get().lineageOf(opened),
-                ApiViewFactory.rewritten(lookup),
+                command.fromLineage,
+                driver.get().state().group().stretched()
+                        ? stateStore.lineage()
+                        : driver.get().lineageOf(opened),
+                ApiViewFactory.resolvedIdentifiers(queries),
                 suspendedBefore.stream()
-                        .filter(n -> ApiViewFactory.goOn(lookup, target).contains(n))
+                        .filter(n -> ApiViewFactory.backedUpClients(queries, target).contains(n))
                         .toList(),
-                ApiViewFactory.suspended(lookup, target));
+                ApiViewFactory.suspendedClients(queries, target));
     }
 
     /** Waits until the target site is active, which completes the command. */
-    private void awaitTarget(RunningSiteSwitch mine, Site target, Epoch opened) {
-        long deadline = System.nanoTime() + COMMAND_LIMIT.toNanos();
+    private void awaitTarget(RunningSiteSwitch command, Site target, Epoch opened) {
+        long deadline = System.nanoTime() + COMMAND_TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
-            if (serves(target, opened)) {
-                mine.step("activate", "site " + target.word() + " serves in epoch " + opened);
+            if (isServing(target, opened)) {
+                command.recordStep(
+                        "activate", "site " + target.word() + " serves in epoch " + opened);
                 return;
             }
             try {
@@ -588,8 +621,8 @@ public final class SiteSwitchService {
     }
 
     /** Whether a site was seen active, with a leader, in an epoch. */
-    private boolean serves(Site which, Epoch epoch) {
-        return watch.of(which).stream()
+    private boolean isServing(Site target, Epoch epoch) {
+        return peerReports.membersAt(target).stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(p -> p.description().stream())
                 .anyMatch(d ->
@@ -600,25 +633,30 @@ public final class SiteSwitchService {
 
     /** Commits the switchover's abort, retrying while this node leads, and then fails the command. */
     void abortDrain(Epoch epoch) throws InterruptedException {
-        RunningSiteSwitch now = current();
+        RunningSiteSwitch command = currentCommand();
         StateCommand abort = new StateCommand.SwitchAbort("it did not drain or catch up in time");
         UUID operation = UUID.randomUUID();
         try {
-            while (!submitted(abort, operation) && log.leads()) {
-                Thread.sleep(LOOK);
+            while (!trySubmit(abort, operation) && stateStore.isLeader()) {
+                Thread.sleep(RETRY_DELAY);
             }
-            step("abort", "continues in epoch " + epoch);
+            recordStep("abort", "continues in epoch " + epoch);
         } finally {
-            if (now != null && !now.done.isDone()) {
-                fail(now, refusal(now.gaveUp == null ? notLevel(now) : now.gaveUp));
+            if (command != null && !command.result.isDone()) {
+                fail(
+                        command,
+                        refusal(
+                                command.abortReason == null
+                                        ? barrierTimeoutMessage(command)
+                                        : command.abortReason));
             }
         }
     }
 
     /** @return false if the write is not known to have succeeded */
-    private boolean submitted(StateCommand command, UUID operation) {
+    private boolean trySubmit(StateCommand command, UUID operation) {
         try {
-            log.submit(command, operation);
+            stateStore.submit(command, operation);
             return true;
         } catch (ApiException e) {
             return switch (e.kind()) {
@@ -631,50 +669,51 @@ public final class SiteSwitchService {
     /** The last write of the drained lineage; returns once the other site has it. */
     void handOver(Epoch epoch, EpochChangeKind kind, String coordinator)
             throws IOException, InterruptedException {
-        RunningSiteSwitch now = current();
+        RunningSiteSwitch command = currentCommand();
         CommittedWrite written =
-                log.submit(
+                stateStore.submit(
                         new StateCommand.EpochChange(
                                 epoch,
-                                controller.get().lineageOf(epoch),
-                                Optional.of(log.lineage()),
+                                driver.get().lineageOf(epoch),
+                                Optional.of(stateStore.lineage()),
                                 0,
-                                log.appliedIndex(),
+                                stateStore.appliedIndex(),
                                 ByteString.EMPTY,
                                 kind,
                                 coordinator,
-                                now == null ? words(kind) : now.reason,
-                                now == null ? "node " + self : now.operator,
+                                command == null ? defaultReason(kind) : command.reason,
+                                command == null ? "node " + nodeId : command.operator,
                                 0),
-                        operation("handover/" + epoch));
-        while (!log.awaitProtected(written.index(), Duration.ofMillis(500))) {
-            if (serves(epoch.site(), epoch)) {
-                break; // the other site applied the entry and took over before its acknowledgement arrived
+                        operationIdFor("handover/" + epoch));
+        while (!stateStore.awaitProtected(written.index(), Duration.ofMillis(500))) {
+            if (isServing(epoch.site(), epoch)) {
+                break; // the other site applied the entry and took over before its acknowledgement
+                // arrived
             }
-            if (!log.leads()) {
+            if (!stateStore.isLeader()) {
                 throw new IOException(
                         "this node is no longer the leader; the next leader continues");
             }
         }
-        step("epoch change", epoch + " committed, and at site " + epoch.site().word());
+        recordStep("epoch change", epoch + " committed, and at site " + epoch.site().word());
     }
 
     /** Ends the drained lineage with this site active. Refused if it was already handed over to the other site. */
-    void takeBack(Epoch epoch, Epoch parent, String coordinator) {
-        log.changeEpoch(
+    void rollBackSwitchover(Epoch epoch, Epoch parent, String coordinator) {
+        stateStore.changeEpoch(
                 new StateCommand.EpochChange(
                         epoch,
-                        controller.get().lineageOf(epoch),
-                        Optional.of(log.lineage()),
+                        driver.get().lineageOf(epoch),
+                        Optional.of(stateStore.lineage()),
                         0,
-                        log.appliedIndex(),
+                        stateStore.appliedIndex(),
                         ByteString.EMPTY,
                         EpochChangeKind.PLANNED,
                         coordinator,
                         "switchover: taken back",
-                        "node " + self,
+                        "node " + nodeId,
                         0),
                 parent,
-                operation("take back/" + epoch + "/" + self));
+                operationIdFor("take back/" + epoch + "/" + nodeId));
     }
 }

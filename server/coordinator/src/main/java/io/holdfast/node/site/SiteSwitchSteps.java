@@ -64,29 +64,30 @@ import org.slf4j.LoggerFactory;
 public final class SiteSwitchSteps implements SiteDependencies.Steps {
     private static final Logger LOG = LoggerFactory.getLogger(SiteSwitchSteps.class);
 
-    private static final Duration SEED_LIMIT = Duration.ofSeconds(30);
-    private static final Duration RETRY = Duration.ofMillis(50);
+    private static final Duration SEED_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     /** Matches the log files of closed lineages, whether or not they were handed over. */
-    private static final Pattern CLOSED = Pattern.compile("(tail|reconciled)-[0-9a-f-]{36}");
+    private static final Pattern CLOSED_LOG_PATTERN =
+            Pattern.compile("(tail|reconciled)-[0-9a-f-]{36}");
 
-    private final String self;
+    private final String nodeId;
     private final Site site;
     private final Supplier<Mbr> mbr;
-    private final EpochGuard guard;
+    private final EpochGuard epochGuard;
     private final RaftHost raft;
-    private final SiteAckSender sender;
-    private final PeerMonitor watch;
-    private final PromotionEligibilityTracker admission;
+    private final SiteAckSender ackSender;
+    private final PeerMonitor peerMonitor;
+    private final PromotionEligibilityTracker eligibility;
     private final Path roleFile;
     private final Path folder;
 
     /** The tails read for the promotion to {@link #tailsEpoch}. Also the lock for itself, that field and {@link #winningTail}. */
-    private final Map<String, LogTail> tails = new TreeMap<>();
+    private final Map<String, LogTail> tailsByMember = new TreeMap<>();
 
-    private Optional<Epoch> tailsOf = Optional.empty();
-    private final DivergenceHandover handOvers;
-    private Optional<LogTail> newest = Optional.empty();
+    private Optional<Epoch> tailsEpoch = Optional.empty();
+    private final DivergenceHandover divergenceHandover;
+    private Optional<LogTail> winningTail = Optional.empty();
 
     /**
      * @param eligibility decides whether a promotion may use this member's log
@@ -94,27 +95,28 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
      * @param folder stores the recipient of the promise, and diverged states
      */
     public SiteSwitchSteps(
-            String self,
+            String nodeId,
             Site site,
             Supplier<Mbr> mbr,
-            EpochGuard guard,
+            EpochGuard epochGuard,
             RaftHost raft,
-            SiteAckSender sender,
-            PeerMonitor watch,
-            PromotionEligibilityTracker admission,
+            SiteAckSender ackSender,
+            PeerMonitor peerMonitor,
+            PromotionEligibilityTracker eligibility,
             Path roleFile,
             Path folder)
             throws IOException {
-        this.self = self;
+        this.nodeId = nodeId;
         this.site = site;
         this.mbr = mbr;
-        this.guard = guard;
+        this.epochGuard = epochGuard;
         this.raft = raft;
-        this.sender = sender;
-        this.watch = watch;
-        this.admission = admission;
+        this.ackSender = ackSender;
+        this.peerMonitor = peerMonitor;
+        this.eligibility = eligibility;
         this.roleFile = roleFile;
-        this.handOvers = new DivergenceHandover(self, watch, this::log);
+        this.divergenceHandover =
+                new DivergenceHandover(nodeId, peerMonitor, this::readArchivedLog);
         this.folder = Files.createDirectories(folder);
     }
 
@@ -129,9 +131,13 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 return "";
             }
             String[] parts = Files.readString(file).strip().split(" ", 2);
-            return parts.length == 2 && parts[0].equals(guard.max().toString()) ? parts[1] : "";
+            return parts.length == 2 && parts[0].equals(epochGuard.max().toString())
+                    ? parts[1]
+                    : "";
         } catch (IOException e) {
-            LOG.warn("Cannot read which candidate holds the promise; it will not be granted again", e);
+            LOG.warn(
+                    "Cannot read which candidate holds the promise; it will not be granted again",
+                    e);
             return "?";
         }
     }
@@ -143,25 +149,25 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         DurableFile.write(
                 folder.resolve("promised-to"),
                 (epoch + " " + candidate + "\n").getBytes(StandardCharsets.UTF_8));
-        guard.promise(epoch);
-        sender.gate(epoch);
+        epochGuard.promise(epoch);
+        ackSender.gate(epoch);
     }
 
     @Override
     public void askPromise(String member, String candidate, Epoch epoch) throws RemoteException {
-        watch.client(node(member)).promise(epoch, candidate);
+        peerMonitor.client(node(member)).promise(epoch, candidate);
     }
 
     @Override
-    public boolean askWitness(String witness, Set<String> lost, long term, long question)
+    public boolean askWitness(String witness, Set<String> lost, long term, long requestId)
             throws RemoteException {
         NodeAddress node = node(witness);
-        return new SiteRpcClient(watch.channel(node), PeerMonitor.TIMEOUT)
-                .askWitness(self, lost, term, question);
+        return new SiteRpcClient(peerMonitor.channel(node), PeerMonitor.POLL_TIMEOUT)
+                .askWitness(nodeId, lost, term, requestId);
     }
 
     @Override
-    public void prefer(UUID lineage, Site preferred) throws IOException {
+    public void transferLeadership(UUID lineage, Site preferred) throws IOException {
         IOException failed = null;
         List<NodeAddress> nodes = new ArrayList<>(mbr.get().nodes(preferred));
         // Try the current leader first, since then only its priority changes.
@@ -195,38 +201,39 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     @Override
     public Logs readTails(Epoch epoch, Set<String> members) throws IOException {
         Set<String> wanted = new TreeSet<>(members);
-        synchronized (tails) {
-            if (!tailsOf.equals(Optional.of(epoch))) {
-                forgetTails();
-                tailsOf = Optional.of(epoch);
+        synchronized (tailsByMember) {
+            if (!tailsEpoch.equals(Optional.of(epoch))) {
+                clearTails();
+                tailsEpoch = Optional.of(epoch);
             }
-            wanted.removeAll(tails.keySet());
+            wanted.removeAll(tailsByMember.keySet());
         }
-        List<Done<LogTail>> asked = atOnce(wanted, member -> tail(member, epoch));
-        synchronized (tails) {
+        List<Done<LogTail>> asked = callInParallel(wanted, member -> fetchTail(member, epoch));
+        synchronized (tailsByMember) {
             Map<String, String> text = new TreeMap<>();
-            boolean still = tailsOf.equals(Optional.of(epoch));
+            boolean still = tailsEpoch.equals(Optional.of(epoch));
             for (Done<LogTail> one : asked) {
                 one.failure()
                         .ifPresent(why -> {
-                            text.put(one.of(), "not read: " + why.getMessage());
+                            text.put(one.member(), "not read: " + why.getMessage());
                             LOG.warn(
                                     "The log of {} could not be read: {}",
-                                    one.of(),
+                                    one.member(),
                                     why.getMessage());
                         });
                 if (still && one.result().isPresent()) {
-                    tails.put(one.of(), one.result().get());
+                    tailsByMember.put(one.member(), one.result().get());
                 }
             }
             if (!still) {
                 return new Logs(Set.of(), new Epoch(0, site), "not wanted any more");
             }
-            newest = LogTail.newest(List.copyOf(tails.values()));
-            tails.forEach((of, tail) -> text.put(of, tail.lastTerm() + ":" + tail.lastIndex()));
+            winningTail = LogTail.newest(List.copyOf(tailsByMember.values()));
+            tailsByMember.forEach(
+                    (of, tail) -> text.put(of, tail.lastTerm() + ":" + tail.lastIndex()));
             return new Logs(
-                    Set.copyOf(tails.keySet()),
-                    newest.map(tail -> tail.materialize().epoch()).orElse(new Epoch(0, site)),
+                    Set.copyOf(tailsByMember.keySet()),
+                    winningTail.map(tail -> tail.materialize().epoch()).orElse(new Epoch(0, site)),
                     text.entrySet().stream()
                             .map(e -> e.getKey() + " " + e.getValue())
                             .collect(Collectors.joining(", ")));
@@ -234,34 +241,34 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** Frees memory: each tail holds a whole cluster state. */
-    private void forgetTails() {
-        synchronized (tails) {
-            tails.clear();
-            newest = Optional.empty();
-            tailsOf = Optional.empty();
+    private void clearTails() {
+        synchronized (tailsByMember) {
+            tailsByMember.clear();
+            winningTail = Optional.empty();
+            tailsEpoch = Optional.empty();
         }
     }
 
-    private LogTail tail(String member, Epoch epoch) throws IOException {
-        return member.equals(self)
+    private LogTail fetchTail(String member, Epoch epoch) throws IOException {
+        return member.equals(nodeId)
                 ? tailToPromoteFrom()
-                : watch.client(node(member)).readNewestTail(epoch);
+                : peerMonitor.client(node(member)).readNewestTail(epoch);
     }
 
     private interface Asked<T> {
-        T of(String member) throws IOException;
+        T call(String member) throws IOException;
     }
 
-    private record Done<T>(String of, Optional<T> result, Optional<IOException> failure) {}
+    private record Done<T>(String member, Optional<T> result, Optional<IOException> failure) {}
 
     /** Calls all members in parallel, and returns each one's result or failure. */
-    private static <T> List<Done<T>> atOnce(Collection<String> members, Asked<T> question)
+    private static <T> List<Done<T>> callInParallel(Collection<String> members, Asked<T> request)
             throws IOException {
         List<Callable<Done<T>>> calls = new ArrayList<>();
         for (String member : members) {
             calls.add(() -> {
                 try {
-                    return new Done<>(member, Optional.of(question.of(member)), Optional.empty());
+                    return new Done<>(member, Optional.of(request.call(member)), Optional.empty());
                 } catch (IOException e) {
                     return new Done<>(member, Optional.empty(), Optional.of(e));
                 }
@@ -288,10 +295,10 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     /** Returns {@link #newestTail}, but refuses if this member's log may lack PROTECTED entries. */
     LogTail tailToPromoteFrom() throws IOException {
-        if (!admission.admitted()) {
+        if (!eligibility.admitted()) {
             throw new SubmitException.Unavailable(
                     "Node "
-                            + self
+                            + nodeId
                             + " has lost its log, and no leader has counted the new one yet.",
                     null);
         }
@@ -310,28 +317,31 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 return tail;
             }
         }
-        List<LogTail> mine = new ArrayList<>();
+        List<LogTail> ownTails = new ArrayList<>();
         for (UUID lineage : raft.lineages()) {
-            mine.add(raft.readTail(lineage));
+            ownTails.add(raft.readTail(lineage));
         }
         try (var files = Files.list(folder)) {
             for (Path file :
-                    files.filter(f -> CLOSED.matcher(f.getFileName().toString()).matches())
+                    files.filter(f ->
+                                    CLOSED_LOG_PATTERN
+                                            .matcher(f.getFileName().toString())
+                                            .matches())
                             .toList()) {
-                mine.add(LogTailFile.read(file));
+                ownTails.add(LogTailFile.read(file));
             }
         }
-        return LogTail.newest(mine)
+        return LogTail.newest(ownTails)
                 .orElseThrow(() ->
                         new SubmitException.Unavailable(
-                                "Node " + self + " has no complete copy of the cluster state.",
+                                "Node " + nodeId + " has no complete copy of the cluster state.",
                                 null));
     }
 
     /** Returns the winning tail for an epoch; empty if none was read, or seeding is done. */
     private Optional<LogTail> tailToSeed(Epoch epoch) {
-        synchronized (tails) {
-            return tailsOf.equals(Optional.of(epoch)) ? newest : Optional.empty();
+        synchronized (tailsByMember) {
+            return tailsEpoch.equals(Optional.of(epoch)) ? winningTail : Optional.empty();
         }
     }
 
@@ -343,9 +353,9 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
 
     /** Closes and archives all lineages except one. Their tails stay readable. */
     @Override
-    public synchronized void closeLineages(UUID but) throws IOException {
+    public synchronized void closeLineages(UUID except) throws IOException {
         for (UUID lineage : raft.lineages()) {
-            if (lineage.equals(but)) {
+            if (lineage.equals(except)) {
                 continue;
             }
             if (!Files.exists(tailFile(lineage))) {
@@ -353,7 +363,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 writeLog(tail);
                 LogTailFile.write(tailFile(lineage), tail);
             }
-            sender.forget(lineage);
+            ackSender.forget(lineage);
             raft.closeLineage(lineage);
             LOG.info("Lineage {} is closed and archived", lineage);
         }
@@ -392,18 +402,18 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     public void openLineage(UUID lineage, Epoch epoch, int quorum) throws IOException {
         List<RaftMember> members = new ArrayList<>();
         List<String> others = new ArrayList<>();
-        List<NodeAddress> own = mbr.get().nodes(site);
-        members.add(raft.self(true, priority(own, self)));
-        List<PeerMonitor.PeerStatus> seen = watch.round();
+        List<NodeAddress> siteNodes = mbr.get().nodes(site);
+        members.add(raft.self(true, leaderPriority(siteNodes, nodeId)));
+        List<PeerMonitor.PeerStatus> seen = peerMonitor.pollAll();
         for (PeerMonitor.PeerStatus peer : seen) {
-            boolean ours = own.stream().anyMatch(n -> n.id().equals(peer.node().id()));
+            boolean ours = siteNodes.stream().anyMatch(n -> n.id().equals(peer.node().id()));
             if (ours && peer.reachable()) {
                 members.add(
                         member(
                                 peer.node(),
                                 peer.description().orElseThrow(),
                                 true,
-                                priority(own, peer.node().id())));
+                                leaderPriority(siteNodes, peer.node().id())));
                 others.add(peer.node().id());
             }
         }
@@ -412,7 +422,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                     "Only "
                             + members.size()
                             + " of "
-                            + own.size()
+                            + siteNodes.size()
                             + " members of site "
                             + site.word()
                             + " answer; "
@@ -423,7 +433,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
         closeLineages(lineage);
         raft.createLineage(spec);
         for (Done<Long> one :
-                atOnce(others, m -> watch.client(node(m)).openLineage(spec, epoch, false))) {
+                callInParallel(
+                        others, m -> peerMonitor.client(node(m)).openLineage(spec, epoch, false))) {
             if (one.failure().isPresent()) {
                 throw one.failure().get();
             }
@@ -431,7 +442,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** Retires the archived tail of a lineage that this member is about to rejoin with its old log (P3). */
-    void reopens(UUID lineage) throws IOException {
+    void prepareReopen(UUID lineage) throws IOException {
         if (raft.isOpen(lineage)) {
             return;
         }
@@ -448,8 +459,8 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** One member of the active site is preferred as leader; the others are equal. */
-    public static int priority(List<NodeAddress> own, String id) {
-        return own.getFirst().id().equals(id) ? 2 : 1;
+    public static int leaderPriority(List<NodeAddress> siteNodes, String id) {
+        return siteNodes.getFirst().id().equals(id) ? 2 : 1;
     }
 
     public static RaftMember member(
@@ -487,7 +498,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                         reason,
                         operator,
                         lastContactMicros);
-        forgetTails(); // the lineage has it now
+        clearTails(); // the lineage has it now
         return seeded;
     }
 
@@ -503,7 +514,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             long lastContactMicros)
             throws IOException, InterruptedException {
         SeedSnapshot seed = tail.seed(epoch, lineage, kind, reason, operator, lastContactMicros);
-        long deadline = System.nanoTime() + SEED_LIMIT.toNanos();
+        long deadline = System.nanoTime() + SEED_TIMEOUT.toNanos();
         while (true) {
             try {
                 raft.seed(lineage, seed);
@@ -519,7 +530,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                     throw e;
                 }
                 LOG.info("Seeding {} continues: {}", lineage, e.getMessage());
-                Thread.sleep(RETRY);
+                Thread.sleep(RETRY_DELAY);
             }
         }
     }
@@ -530,13 +541,13 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** Atomically seeds a new cluster's first state with the output of {@code init}. */
-    public void plant(
-            UUID lineage, Epoch epoch, Mbr record, List<Resource> resources, long nowMicros)
+    public void seedInitialState(
+            UUID lineage, Epoch epoch, Mbr initialMbr, List<Resource> resources, long nowMicros)
             throws IOException {
         StateCommand.EpochChange first = StateCommand.EpochChange.first(epoch, lineage, "init");
         List<StateCommand> commands = new ArrayList<>();
         commands.add(first);
-        commands.add(new StateCommand.PutMbr(record));
+        commands.add(new StateCommand.PutMbr(initialMbr));
         ReferentialIntegrity.inOrder(resources)
                 .forEach(r -> commands.add(new StateCommand.PutResource(r, StateCommand.NEW)));
         ClusterState state = ClusterState.empty();
@@ -570,7 +581,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     @Override
     public void reconcile(Epoch epoch, List<PeerMonitor.PeerStatus> peers) throws IOException {
         List<LogTail> left = new ArrayList<>();
-        for (Path file : divergent()) {
+        for (Path file : unreconciledTailFiles()) {
             left.add(LogTailFile.read(file));
         }
         left.sort(Comparator.comparing(t -> t.materialize().epoch()));
@@ -578,7 +589,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             // Nothing to hand over if this site is active (it was seeded from its newest tail) or
             // is the witness.
             if (epoch.site() != site && site != Site.WITNESS) {
-                handOvers.handOver(epoch, tail, leaderOf(peers));
+                divergenceHandover.handOver(epoch, tail, leaderOf(peers));
             }
             Files.move(
                     tailFile(tail.lineage()),
@@ -588,7 +599,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
     }
 
     /** Reads a closed lineage's saved entries; empty if an older release closed it. */
-    private List<LogTail.LogEntry> log(UUID lineage) {
+    private List<LogTail.LogEntry> readArchivedLog(UUID lineage) {
         try {
             return Files.exists(logFile(lineage))
                     ? LogTailFile.read(logFile(lineage)).entries()
@@ -612,7 +623,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 .orElseThrow(() -> new IOException("no leader of the active site answers"));
     }
 
-    private List<Path> divergent() throws IOException {
+    private List<Path> unreconciledTailFiles() throws IOException {
         try (var files = Files.list(folder)) {
             return files.filter(f -> f.getFileName().toString().startsWith("tail-")).toList();
         }
@@ -622,7 +633,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
      * Returns the newest closed lineage's state, if no open lineage is seeded. This happens after a crash between closing one
      * lineage and seeding the next, and allows an interrupted failover to be repeated.
      */
-    public Optional<ClusterState> closedState() {
+    public Optional<ClusterState> lastClosedState() {
         try {
             for (UUID lineage : raft.lineages()) {
                 if (raft.state(lineage).isSeeded() || raft.readTail(lineage).key().isPresent()) {

@@ -36,46 +36,49 @@ public final class SurvivorMonitor implements AutoCloseable {
     /** How long a command waits for probes. Clients that answer later are admitted all the same. */
     private static final Duration COMMAND_WAIT = Duration.ofSeconds(2);
 
-    private static final Duration POLL = Duration.ofMillis(20);
-    private static final Duration HANDSHAKE = Duration.ofSeconds(10);
-    private static final int MOST_PROBES = 256;
-    private static final int MOST_HANDSHAKES = 8;
-    private static final int MOST_NAMES = 10;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_CONCURRENT_PROBES = 256;
+    private static final int MAX_CONCURRENT_HANDSHAKES = 8;
+    private static final int MAX_NAMED_CLIENTS = 10;
 
     private final Site site;
-    private final ClusterStateStore log;
-    private final NodeRpcClients peers;
-    private final BooleanSupplier serves;
+    private final ClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final BooleanSupplier isServing;
     private final SurvivorProbes probes = new SurvivorProbes();
-    private final Set<UUID> probing = ConcurrentHashMap.newKeySet();
-    private final Semaphore connections = new Semaphore(MOST_PROBES, true);
-    private final Semaphore handshakes = new Semaphore(MOST_HANDSHAKES, true);
-    private final Semaphore news = new Semaphore(0);
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Set<UUID> probesInFlight = ConcurrentHashMap.newKeySet();
+    private final Semaphore connectPermits = new Semaphore(MAX_CONCURRENT_PROBES, true);
+    private final Semaphore handshakePermits = new Semaphore(MAX_CONCURRENT_HANDSHAKES, true);
+    private final Semaphore wakeUp = new Semaphore(0);
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /** @param isServing whether this node leads the active site */
     public SurvivorMonitor(
-            Site site, ClusterStateStore log, NodeRpcClients peers, BooleanSupplier serves) {
+            Site site,
+            ClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            BooleanSupplier isServing) {
         this.site = site;
-        this.log = log;
-        this.peers = peers;
-        this.serves = serves;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.isServing = isServing;
     }
 
     public void start() {
         if (site == Site.DR) {
-            threads.execute(this::run);
+            executor.execute(this::run);
         }
     }
 
     private void run() {
         try {
             while (true) {
-                var _ = news.tryAcquire(1, TimeUnit.SECONDS);
-                var _ = news.drainPermits();
+                var _ = wakeUp.tryAcquire(1, TimeUnit.SECONDS);
+                var _ = wakeUp.drainPermits();
                 try {
-                    if (serves.getAsBoolean()) {
-                        round();
+                    if (isServing.getAsBoolean()) {
+                        runOnce();
                     }
                 } catch (ApiException e) {
                     LOG.info("The surviving clients are not recorded yet: {}", e.getMessage());
@@ -88,24 +91,25 @@ public final class SurvivorMonitor implements AutoCloseable {
         }
     }
 
-    private void round() throws InterruptedException {
-        StateQueries lookup = StateQueries.in(log.state());
-        probe(lookup, probes.due(lookup, System.nanoTime()));
-        Set<UUID> survivors = probes.survivors(lookup, System.nanoTime());
+    private void runOnce() throws InterruptedException {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        probe(queries, probes.dueClients(queries, System.nanoTime()));
+        Set<UUID> survivors = probes.survivors(queries, System.nanoTime());
         // Do not write during a switchover, which waits for the cluster state to stop changing.
-        if (!survivors.equals(lookup.state().survivors()) && lookup.state().draining().isEmpty()) {
-            log.submit(lookup.assuming(survivors).suspensions(site));
+        if (!survivors.equals(queries.state().survivors())
+                && queries.state().draining().isEmpty()) {
+            stateStore.submit(queries.withSurvivors(survivors).suspensionCommand(site));
             LOG.info("{} without a stand-in answer DR", Counts.of(survivors.size(), "client"));
             // Each write lists all clients, so a large fleet's answers are collected for a while.
-            Thread.sleep(lookup.clients().size());
+            Thread.sleep(queries.clients().size());
         }
     }
 
-    private void probe(StateQueries lookup, List<Client> clients) {
-        Epoch epoch = lookup.state().epoch();
+    private void probe(StateQueries queries, List<Client> clients) {
+        Epoch epoch = queries.state().epoch();
         for (Client client : clients) {
-            if (probing.add(client.id())) {
-                threads.execute(() -> probe(client, epoch));
+            if (probesInFlight.add(client.id())) {
+                executor.execute(() -> probe(client, epoch));
             }
         }
     }
@@ -116,60 +120,62 @@ public final class SurvivorMonitor implements AutoCloseable {
             // Handshake only once, since it costs as much as fifty connects. Each job checks the
             // certificate anyway.
             boolean answers =
-                    limited(connections, () -> NodeRpcClients.listens(client.view().address()))
+                    withPermit(
+                                    connectPermits,
+                                    () -> NodeRpcClients.isListening(client.view().address()))
                             && (before
-                                    || limited(
-                                            handshakes,
+                                    || withPermit(
+                                            handshakePermits,
                                             () ->
-                                                    peers.answers(
+                                                    rpcClients.isAgentReachable(
                                                             client.view().address(),
                                                             client.id(),
-                                                            HANDSHAKE)));
+                                                            HANDSHAKE_TIMEOUT)));
             probes.record(client, epoch, answers, System.nanoTime());
-            if (answers && !StateQueries.in(log.state()).isSurvivor(client)) {
-                news.release();
+            if (answers && !StateQueries.of(stateStore.state()).isSurvivor(client)) {
+                wakeUp.release();
             }
         } catch (InterruptedException e) {
             // The monitor was closed.
         } finally {
-            probing.remove(client.id());
+            probesInFlight.remove(client.id());
         }
     }
 
-    private static boolean limited(Semaphore places, BooleanSupplier work)
+    private static boolean withPermit(Semaphore permits, BooleanSupplier work)
             throws InterruptedException {
-        places.acquire();
+        permits.acquire();
         try {
             return work.getAsBoolean();
         } finally {
-            places.release();
+            permits.release();
         }
     }
 
-    private boolean standsBy(StateQueries lookup) {
+    private boolean isStandbyDr(StateQueries queries) {
         return site == Site.DR
-                && lookup.state().isSeeded()
-                && lookup.state().epoch().site() != site;
+                && queries.state().isSeeded()
+                && queries.state().epoch().site() != site;
     }
 
     /** The cluster state as it would be after a failover, by the probes of the last pre-flight. */
-    public StateQueries expected(StateQueries lookup) {
-        return standsBy(lookup)
-                ? lookup.assuming(probes.answering(lookup, System.nanoTime()))
-                : lookup;
+    public StateQueries withExpectedSurvivors(StateQueries queries) {
+        return isStandbyDr(queries)
+                ? queries.withSurvivors(probes.reachableClients(queries, System.nanoTime()))
+                : queries;
     }
 
     /** Runs a pre-flight while probing the clients, and lists those that respond as still backed up after a failover. */
     public PreflightView preflight(Supplier<PreflightView> check) {
-        StateQueries before = StateQueries.in(log.state());
-        if (!standsBy(before) || before.possibleSurvivors().isEmpty()) {
+        StateQueries before = StateQueries.of(stateStore.state());
+        if (!isStandbyDr(before) || before.possibleSurvivors().isEmpty()) {
             return check.get();
         }
-        long began = System.nanoTime();
-        probe(before, probes.dueForPreflight(before, began));
+        long startNanos = System.nanoTime();
+        probe(before, probes.dueForPreflight(before, startNanos));
         PreflightView view = check.get();
-        await(began, probing::isEmpty);
-        StateQueries after = expected(before);
+        await(startNanos, probesInFlight::isEmpty);
+        StateQueries after = withExpectedSurvivors(before);
         List<String> names =
                 after.clients().stream()
                         .filter(after::isSurvivor)
@@ -180,49 +186,57 @@ public final class SurvivorMonitor implements AutoCloseable {
                         .formatted(
                                 names.size(),
                                 Counts.of(before.possibleSurvivors().size(), "client"),
-                                names.isEmpty() || names.size() > MOST_NAMES
+                                names.isEmpty() || names.size() > MAX_NAMED_CLIENTS
                                         ? ""
                                         : ": " + String.join(", ", names),
-                                probing.isEmpty() ? "" : "; still waiting for " + probing.size());
+                                probesInFlight.isEmpty()
+                                        ? ""
+                                        : "; still waiting for " + probesInFlight.size());
         return view.withClients(
-                        ApiViewFactory.goOn(after, site),
-                        ApiViewFactory.suspended(after, site),
-                        ApiViewFactory.unmapped(after, site))
+                        ApiViewFactory.backedUpClients(after, site),
+                        ApiViewFactory.suspendedClients(after, site),
+                        ApiViewFactory.unmappedIdentifiers(after, site))
                 .alsoSeen(List.of(seen));
     }
 
     /** Completes a failover's report with the clients that answer at once. The site is active meanwhile. */
-    public FailoverView completed(FailoverView view) {
+    public FailoverView withSurvivors(FailoverView view) {
         if (site != Site.DR) {
             return view;
         }
-        long began = System.nanoTime();
-        StateQueries before = StateQueries.in(log.state());
-        probe(before, probes.due(before, began));
-        await(began, () -> probes.isSettled(StateQueries.in(log.state()), System.nanoTime()));
-        StateQueries after = StateQueries.in(log.state());
+        long startNanos = System.nanoTime();
+        StateQueries before = StateQueries.of(stateStore.state());
+        probe(before, probes.dueClients(before, startNanos));
+        await(
+                startNanos,
+                () ->
+                        probes.areAllClassified(
+                                StateQueries.of(stateStore.state()), System.nanoTime()));
+        StateQueries after = StateQueries.of(stateStore.state());
         return view.withClients(
-                ApiViewFactory.rewritten(after),
-                ApiViewFactory.goOn(after, site),
-                ApiViewFactory.suspended(after, site));
+                ApiViewFactory.resolvedIdentifiers(after),
+                ApiViewFactory.backedUpClients(after, site),
+                ApiViewFactory.suspendedClients(after, site));
     }
 
     /** Completes the report of a switchover to DR with the clients that answer DR at once. */
-    public SwitchoverView completed(SwitchoverView view) {
-        if (!view.to().equals(Site.DR.word()) || log.state().epoch().site() != Site.DR) {
+    public SwitchoverView withSurvivors(SwitchoverView view) {
+        if (!view.to().equals(Site.DR.word()) || stateStore.state().epoch().site() != Site.DR) {
             return view;
         }
-        int possible = StateQueries.in(log.state()).possibleSurvivors().size();
-        await(System.nanoTime(), () -> log.state().survivors().size() >= possible);
-        StateQueries after = StateQueries.in(log.state());
+        int possible = StateQueries.of(stateStore.state()).possibleSurvivors().size();
+        await(System.nanoTime(), () -> stateStore.state().survivors().size() >= possible);
+        StateQueries after = StateQueries.of(stateStore.state());
         return view.withClients(
-                ApiViewFactory.rewritten(after), ApiViewFactory.suspended(after, Site.DR));
+                ApiViewFactory.resolvedIdentifiers(after),
+                ApiViewFactory.suspendedClients(after, Site.DR));
     }
 
-    private void await(long began, BooleanSupplier done) {
+    private void await(long startNanos, BooleanSupplier done) {
         try {
-            while (!done.getAsBoolean() && System.nanoTime() - began < COMMAND_WAIT.toNanos()) {
-                Thread.sleep(POLL);
+            while (!done.getAsBoolean()
+                    && System.nanoTime() - startNanos < COMMAND_WAIT.toNanos()) {
+                Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -231,6 +245,6 @@ public final class SurvivorMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -22,115 +22,130 @@ import java.util.stream.Collectors;
  */
 final class SurvivorProbes {
     /** A survivor is suspended after being unreachable for this long, which outlasts a reboot. */
-    static final Duration GRACE = Duration.ofMinutes(2);
+    static final Duration SUSPEND_TIMEOUT = Duration.ofMinutes(2);
 
     /** The probe interval for a reachable client, and the maximum for an unreachable one. */
-    static final Duration INTERVAL = Duration.ofSeconds(30);
+    static final Duration PROBE_INTERVAL = Duration.ofSeconds(30);
 
-    private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration MIN_PROBE_INTERVAL = Duration.ofSeconds(2);
 
     /** Limits a node to 200 probes a second, however large the fleet. */
     private static final Duration INTERVAL_PER_CLIENT = Duration.ofMillis(5);
 
     /** @param changedNanos when the outcome last changed */
-    private record Result(Endpoint address, Epoch epoch, boolean answered, long since, long at) {}
+    private record Result(
+            Endpoint address, Epoch epoch, boolean answered, long changedNanos, long probedNanos) {}
 
-    private final Map<UUID, Result> results = new HashMap<>();
+    private final Map<UUID, Result> resultsByClient = new HashMap<>();
 
     /** The clients to probe while DR is active, critical ones first. A silent one is probed less often as time passes. */
-    synchronized List<Client> due(StateQueries lookup, long now) {
+    synchronized List<Client> dueClients(StateQueries queries, long nowNanos) {
         return dueUnless(
-                lookup,
-                now,
+                queries,
+                nowNanos,
                 last ->
-                        now - last.at()
+                        nowNanos - last.probedNanos()
                                 < (last.answered()
-                                        ? INTERVAL.toNanos()
-                                        : Math.min((now - last.since()) / 10, INTERVAL.toNanos())));
+                                        ? PROBE_INTERVAL.toNanos()
+                                        : Math.min(
+                                                (nowNanos - last.changedNanos()) / 10,
+                                                PROBE_INTERVAL.toNanos())));
     }
 
     /** The clients to probe for a pre-flight, which must not rest on an old answer. */
-    synchronized List<Client> dueForPreflight(StateQueries lookup, long now) {
-        return dueUnless(lookup, now, _ -> false);
+    synchronized List<Client> dueForPreflight(StateQueries queries, long nowNanos) {
+        return dueUnless(queries, nowNanos, _ -> false);
     }
 
-    private List<Client> dueUnless(StateQueries lookup, long now, Predicate<Result> isCurrent) {
-        Epoch epoch = lookup.state().epoch();
-        List<Client> candidates = lookup.possibleSurvivors();
-        results.keySet().retainAll(ids(candidates, _ -> true));
+    private List<Client> dueUnless(
+            StateQueries queries, long nowNanos, Predicate<Result> isCurrent) {
+        Epoch epoch = queries.state().epoch();
+        List<Client> candidates = queries.possibleSurvivors();
+        resultsByClient.keySet().retainAll(ids(candidates, _ -> true));
         long shortest =
                 Math.max(
-                        SHORTEST_INTERVAL.toNanos(),
+                        MIN_PROBE_INTERVAL.toNanos(),
                         INTERVAL_PER_CLIENT.toNanos() * candidates.size());
         return candidates.stream()
                 .filter(client ->
-                        last(client)
+                        lastResult(client)
                                 .filter(last -> last.epoch().equals(epoch))
-                                .filter(last -> now - last.at() < shortest || isCurrent.test(last))
+                                .filter(last ->
+                                        nowNanos - last.probedNanos() < shortest
+                                                || isCurrent.test(last))
                                 .isEmpty())
                 .sorted(Comparator.comparing(client -> !client.view().critical()))
                 .toList();
     }
 
     /** @param epoch the epoch in which the probe began */
-    synchronized void record(Client client, Epoch epoch, boolean answered, long now) {
-        long since =
-                last(client)
+    synchronized void record(Client client, Epoch epoch, boolean answered, long nowNanos) {
+        long changedNanos =
+                lastResult(client)
                         .filter(last -> last.answered() == answered && last.epoch().equals(epoch))
-                        .map(Result::since)
-                        .orElse(now);
-        results.put(client.id(), new Result(client.view().address(), epoch, answered, since, now));
+                        .map(Result::changedNanos)
+                        .orElse(nowNanos);
+        resultsByClient.put(
+                client.id(),
+                new Result(client.view().address(), epoch, answered, changedNanos, nowNanos));
     }
 
     /** Whether the client's newest probe was answered, in any epoch. */
     synchronized boolean hasAnswered(Client client) {
-        return last(client).filter(Result::answered).isPresent();
+        return lastResult(client).filter(Result::answered).isPresent();
     }
 
     /** The clients that answered their newest probe, if that was recent. */
-    synchronized Set<UUID> answering(StateQueries lookup, long now) {
+    synchronized Set<UUID> reachableClients(StateQueries queries, long nowNanos) {
         return ids(
-                lookup.possibleSurvivors(),
-                client -> recent(client, now).filter(Result::answered).isPresent());
+                queries.possibleSurvivors(),
+                client -> recentResult(client, nowNanos).filter(Result::answered).isPresent());
     }
 
     /**
      * The survivors that the cluster state should have now. Only an answer in this epoch admits a client, since an earlier one may
      * precede the disaster. One with an open job stays, so that the job can still be addressed.
      */
-    synchronized Set<UUID> survivors(StateQueries lookup, long now) {
+    synchronized Set<UUID> survivors(StateQueries queries, long nowNanos) {
         Set<UUID> busy =
-                lookup.state().openJobs().stream()
+                queries.state().openJobs().stream()
                         .map(JobRecord::client)
                         .collect(Collectors.toSet());
         return ids(
-                lookup.possibleSurvivors(),
+                queries.possibleSurvivors(),
                 client -> {
                     Optional<Result> last =
-                            last(client).filter(r -> r.epoch().equals(lookup.state().epoch()));
+                            lastResult(client)
+                                    .filter(r -> r.epoch().equals(queries.state().epoch()));
                     boolean lost =
-                            last.filter(r -> !r.answered() && now - r.since() >= GRACE.toNanos())
+                            last.filter(r ->
+                                            !r.answered()
+                                                    && nowNanos - r.changedNanos()
+                                                            >= SUSPEND_TIMEOUT.toNanos())
                                     .isPresent();
-                    return lookup.isSurvivor(client)
+                    return queries.isSurvivor(client)
                             ? !lost || busy.contains(client.id())
                             : last.filter(Result::answered).isPresent();
                 });
     }
 
     /** Whether every client is either a recorded survivor or was recently found silent. */
-    synchronized boolean isSettled(StateQueries lookup, long now) {
-        return lookup.possibleSurvivors().stream()
+    synchronized boolean areAllClassified(StateQueries queries, long nowNanos) {
+        return queries.possibleSurvivors().stream()
                 .allMatch(client ->
-                        lookup.isSurvivor(client)
-                                || recent(client, now).filter(r -> !r.answered()).isPresent());
+                        queries.isSurvivor(client)
+                                || recentResult(client, nowNanos)
+                                        .filter(r -> !r.answered())
+                                        .isPresent());
     }
 
-    private Optional<Result> recent(Client client, long now) {
-        return last(client).filter(last -> now - last.at() < GRACE.toNanos());
+    private Optional<Result> recentResult(Client client, long nowNanos) {
+        return lastResult(client)
+                .filter(last -> nowNanos - last.probedNanos() < SUSPEND_TIMEOUT.toNanos());
     }
 
-    private Optional<Result> last(Client client) {
-        return Optional.ofNullable(results.get(client.id()))
+    private Optional<Result> lastResult(Client client) {
+        return Optional.ofNullable(resultsByClient.get(client.id()))
                 .filter(last -> last.address().equals(client.view().address()));
     }
 

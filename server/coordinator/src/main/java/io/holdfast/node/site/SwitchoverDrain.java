@@ -38,34 +38,34 @@ import org.jspecify.annotations.Nullable;
  * The first half of a switchover, while this site is active: jobs end or are checkpointed, and the other site catches up.
  */
 public final class SwitchoverDrain {
-    private static final Duration LOOK = Duration.ofMillis(50);
-    private static final Duration ASK_AGAIN = Duration.ofSeconds(1);
-    private static final int MOST_NAMED = 100;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration STOP_RETRY_DELAY = Duration.ofSeconds(1);
+    private static final int MAX_NAMED_CLIENTS = 100;
 
-    private static final String TAKEN_BACK =
+    private static final String ROLLED_BACK_MESSAGE =
             "another leader has rolled this switchover back. Run switchover again";
 
-    private final String self;
-    private final ClusterStateStore log;
+    private final String nodeId;
+    private final ClusterStateStore stateStore;
     private final SiteDependencies.Services services;
-    private final Supplier<@Nullable RunningSiteSwitch> current;
-    private final BiConsumer<String, String> step;
+    private final Supplier<@Nullable RunningSiteSwitch> currentCommand;
+    private final BiConsumer<String, String> stepListener;
 
     /**
      * @param currentCommand the operator's command, if one is waiting at this node
      * @param stepListener receives the name and result of each step
      */
     SwitchoverDrain(
-            String self,
-            ClusterStateStore log,
+            String nodeId,
+            ClusterStateStore stateStore,
             SiteDependencies.Services services,
-            Supplier<@Nullable RunningSiteSwitch> current,
-            BiConsumer<String, String> step) {
-        this.self = self;
-        this.log = log;
+            Supplier<@Nullable RunningSiteSwitch> currentCommand,
+            BiConsumer<String, String> stepListener) {
+        this.nodeId = nodeId;
+        this.stateStore = stateStore;
         this.services = services;
-        this.current = current;
-        this.step = step;
+        this.currentCommand = currentCommand;
+        this.stepListener = stepListener;
     }
 
     /**
@@ -74,14 +74,14 @@ public final class SwitchoverDrain {
      * @return false if a job did not stop, or the switchover was rolled back
      */
     boolean drain(Epoch next) throws InterruptedException {
-        RunningSiteSwitch now = current.get();
-        SwitchoverTimeouts limits = limits(now);
-        log.submit(
+        RunningSiteSwitch command = currentCommand.get();
+        SwitchoverTimeouts timeouts = timeoutsOf(command);
+        stateStore.submit(
                 new StateCommand.SwitchPrepare(
                         next.site(),
-                        now == null ? "" : now.reason,
-                        now == null ? "node " + self : now.operator,
-                        limits.whole().toMillis()),
+                        command == null ? "" : command.reason,
+                        command == null ? "node " + nodeId : command.operator,
+                        timeouts.total().toMillis()),
                 // Not derived from the epoch, because a later switchover reuses the epoch of one
                 // that was rolled back.
                 UUID.randomUUID());
@@ -89,150 +89,156 @@ public final class SwitchoverDrain {
         Stops stops = new Stops();
         while (true) {
             Duration waited = Duration.ofNanos(System.nanoTime() - began);
-            switch (JobDrainPlanner.next(log.state().openJobs(), waited, limits)) {
+            switch (JobDrainPlanner.nextStep(stateStore.state().openJobs(), waited, timeouts)) {
                 case JobDrainPlanner.Next.Drained() -> {
-                    if (!stands(next)) {
-                        giveUp(now, TAKEN_BACK);
+                    if (!isStillPending(next)) {
+                        setAbortReason(command, ROLLED_BACK_MESSAGE);
                         return false;
                     }
-                    drained(now, stops);
+                    reportDrained(command, stops);
                     return true;
                 }
                 case JobDrainPlanner.Next.Await _ -> {}
                 case JobDrainPlanner.Next.Stop(List<JobRecord> jobs) -> {
-                    if (stops.asked.isEmpty()) {
-                        step.accept(
+                    if (stops.requestedJobs.isEmpty()) {
+                        stepListener.accept(
                                 "drain",
-                                jobs.size() + " open after " + limits.drain().toSeconds() + " s");
+                                jobs.size() + " open after " + timeouts.drain().toSeconds() + " s");
                     }
-                    jobs.forEach(stops::ask);
+                    jobs.forEach(stops::requestStop);
                 }
                 case JobDrainPlanner.Next.GiveUp(List<JobRecord> jobs) -> {
-                    note(now, stops);
-                    giveUp(now, stops.why(jobs));
+                    recordCheckpointed(command, stops);
+                    setAbortReason(command, stops.abortReason(jobs));
                     return false;
                 }
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 
     /** Whether the cluster state is still draining for this switchover. Otherwise a job may start at any time. */
-    private boolean stands(Epoch next) {
-        return log.state().draining().filter(d -> d.target() == next.site()).isPresent();
+    private boolean isStillPending(Epoch next) {
+        return stateStore.state().draining().filter(d -> d.target() == next.site()).isPresent();
     }
 
-    private static void giveUp(@Nullable RunningSiteSwitch now, String why) {
-        if (now != null) {
-            now.gaveUp = why;
+    private static void setAbortReason(@Nullable RunningSiteSwitch command, String reason) {
+        if (command != null) {
+            command.abortReason = reason;
         }
     }
 
-    private static SwitchoverTimeouts limits(@Nullable RunningSiteSwitch now) {
-        return now == null ? SwitchoverTimeouts.DEFAULT : now.limits;
+    private static SwitchoverTimeouts timeoutsOf(@Nullable RunningSiteSwitch command) {
+        return command == null ? SwitchoverTimeouts.DEFAULT : command.timeouts;
     }
 
-    private void drained(@Nullable RunningSiteSwitch now, Stops stops) {
-        if (stops.asked.isEmpty()) {
-            step.accept("drain", "no job runs");
+    private void reportDrained(@Nullable RunningSiteSwitch command, Stops stops) {
+        if (stops.requestedJobs.isEmpty()) {
+            stepListener.accept("drain", "no job runs");
             return;
         }
-        int count = note(now, stops);
-        step.accept("checkpoint", count + (count == 1 ? " backup" : " backups") + " will continue");
+        int count = recordCheckpointed(command, stops);
+        stepListener.accept(
+                "checkpoint", count + (count == 1 ? " backup" : " backups") + " will continue");
     }
 
     /** Records and counts the backups that were checkpointed. Others may have ended by themselves. */
-    private int note(@Nullable RunningSiteSwitch now, Stops stops) {
+    private int recordCheckpointed(@Nullable RunningSiteSwitch command, Stops stops) {
         List<UUID> stopped =
-                stops.asked.stream()
+                stops.requestedJobs.stream()
                         .filter(id ->
-                                log.state()
+                                stateStore
+                                        .state()
                                         .job(id)
                                         .filter(j -> j.state() == JobState.CHECKPOINTED)
                                         .filter(JobRecord::isBackup)
                                         .isPresent())
                         .toList();
-        if (now != null) {
-            now.stopped.addAll(stopped);
+        if (command != null) {
+            command.checkpointedJobs.addAll(stopped);
         }
         return stopped.size();
     }
 
     /** Sends stop requests to agents in parallel, repeating each until the agent responds. */
     private final class Stops {
-        final Set<UUID> asked = new TreeSet<>();
-        private final Set<UUID> waiting = ConcurrentHashMap.newKeySet();
-        private final Map<UUID, String> answers = new ConcurrentHashMap<>();
+        final Set<UUID> requestedJobs = new TreeSet<>();
+        private final Set<UUID> sentOrInFlight = ConcurrentHashMap.newKeySet();
+        private final Map<UUID, String> responsesByJob = new ConcurrentHashMap<>();
 
-        void ask(JobRecord job) {
-            asked.add(job.id());
-            if (waiting.add(job.id())) {
-                Thread.ofVirtual().name("checkpoint-" + job.id()).start(() -> askNow(job));
+        void requestStop(JobRecord job) {
+            requestedJobs.add(job.id());
+            if (sentOrInFlight.add(job.id())) {
+                Thread.ofVirtual().name("checkpoint-" + job.id()).start(() -> sendStopRequest(job));
             }
         }
 
-        private void askNow(JobRecord job) {
+        private void sendStopRequest(JobRecord job) {
             try {
                 services.checkpoint(job);
-                answers.put(job.id(), "was asked to stop it and has not done so");
+                responsesByJob.put(job.id(), "was asked to stop it and has not done so");
             } catch (RemoteException | RuntimeException e) {
-                answers.put(job.id(), "does not answer: " + e.getMessage());
+                responsesByJob.put(job.id(), "does not answer: " + e.getMessage());
                 try {
-                    Thread.sleep(ASK_AGAIN);
+                    Thread.sleep(STOP_RETRY_DELAY);
                 } catch (InterruptedException interrupted) {
                     return;
                 }
-                waiting.remove(job.id());
+                sentOrInFlight.remove(job.id());
             }
         }
 
         /** Explains the abort, naming each open job, its client, its agent and the agent's response. */
-        String why(List<JobRecord> open) {
-            StateQueries lookup = StateQueries.in(log.state());
+        String abortReason(List<JobRecord> open) {
+            StateQueries queries = StateQueries.of(stateStore.state());
             return open.stream()
                             .map(j ->
                                     j.kind()
                                             + " job "
                                             + j.id()
                                             + " of client "
-                                            + lookup.client(j.client())
+                                            + queries.client(j.client())
                                                     .map(c -> c.view().name())
                                                     .orElse(j.client().toString())
                                             + " did not stop within "
-                                            + SwitchoverTimeouts.STOP.toSeconds()
+                                            + SwitchoverTimeouts.STOP_TIMEOUT.toSeconds()
                                             + " s: its agent "
                                             + services.agentOf(j)
                                             + " "
-                                            + answers.getOrDefault(j.id(), "does not answer"))
+                                            + responsesByJob.getOrDefault(
+                                                    j.id(), "does not answer"))
                             .collect(Collectors.joining("; "))
                     + ". The switchover is rolled back. Repair the agent or cancel the job, then run switchover again";
         }
     }
 
     /** Whether a pending switchover has outlived its timeout, so that no node drives it. It blocks new jobs until rolled back. */
-    public static boolean isLeftBehind(PendingSwitchover drain, Instant now) {
+    public static boolean isStale(PendingSwitchover drain, Instant now) {
         Instant since = Instant.EPOCH.plus(drain.sinceMicros(), ChronoUnit.MICROS);
-        Duration limit =
+        Duration timeout =
                 drain.limitMillis() == 0
-                        ? SwitchoverTimeouts.DEFAULT.whole()
+                        ? SwitchoverTimeouts.DEFAULT.total()
                         : Duration.ofMillis(drain.limitMillis());
-        return now.isAfter(since.plus(limit));
+        return now.isAfter(since.plus(timeout));
     }
 
     /** Returns a message suffix with the unreplicated backups that block a switchover, and advice; empty if there are none. */
-    static String waitsFor(ClusterState state) {
+    static String describeBacklog(ClusterState state) {
         List<JobRecord> awaited = state.awaitedPieces();
         if (!awaited.isEmpty()) {
-            return " Backups not there: " + lacking(awaited) + ". " + ReplicationWaitRules.ADVICE;
+            return " Backups not there: "
+                    + summarizeByClient(awaited)
+                    + ". "
+                    + ReplicationWaitRules.ADVICE;
         }
         return state.unprotectedPieces().isEmpty()
                 ? ""
                 : " Backups of revoked clients count only while a node is unreachable or not upgraded: "
-                        + lacking(state.unprotectedPieces());
+                        + summarizeByClient(state.unprotectedPieces());
     }
 
     /** Lists the number and stored size of the backups per client, largest first. */
-    private static String lacking(List<JobRecord> jobs) {
+    private static String summarizeByClient(List<JobRecord> jobs) {
         Map<String, LongSummaryStatistics> byClient = new TreeMap<>();
         for (JobRecord job : jobs) {
             byClient.computeIfAbsent(
@@ -241,7 +247,7 @@ public final class SwitchoverDrain {
         }
         return byClient.entrySet().stream()
                 .sorted(Comparator.comparingLong(client -> -client.getValue().getSum()))
-                .limit(MOST_NAMED)
+                .limit(MAX_NAMED_CLIENTS)
                 .map(client ->
                         client.getValue().getCount()
                                 + " of client "
@@ -252,38 +258,38 @@ public final class SwitchoverDrain {
     }
 
     /** Waits until the other site has everything. @return false when it took too long */
-    boolean barrier(Epoch next) throws InterruptedException {
-        long deadline = System.nanoTime() + limits(current.get()).barrier().toNanos();
+    boolean awaitBarrier(Epoch next) throws InterruptedException {
+        long deadline = System.nanoTime() + timeoutsOf(currentCommand.get()).barrier().toNanos();
         for (long left = 1; left > 0; left = deadline - System.nanoTime()) {
-            if (!stands(next)) {
-                giveUp(current.get(), TAKEN_BACK);
+            if (!isStillPending(next)) {
+                setAbortReason(currentCommand.get(), ROLLED_BACK_MESSAGE);
                 return false;
             }
-            if (isLevel(Duration.ofNanos(deadline - System.nanoTime()))) {
-                step.accept(
+            if (isInSync(Duration.ofNanos(deadline - System.nanoTime()))) {
+                stepListener.accept(
                         "barrier",
                         "chunks, catalog and cluster state are at site " + next.site().word());
                 return true;
             }
-            Thread.sleep(LOOK);
+            Thread.sleep(POLL_INTERVAL);
         }
         return false;
     }
 
     /** Applies its own timeout, because a call to a stalled catalog could outlast the barrier. */
-    private boolean isLevel(Duration limit) throws InterruptedException {
-        CompletableFuture<Boolean> level = new CompletableFuture<>();
+    private boolean isInSync(Duration timeout) throws InterruptedException {
+        CompletableFuture<Boolean> inSync = new CompletableFuture<>();
         Thread.ofVirtual()
                 .name("site-level")
                 .start(() -> {
                     try {
-                        level.complete(services.isLevel());
+                        inSync.complete(services.isInSync());
                     } catch (RuntimeException e) {
-                        level.completeExceptionally(e);
+                        inSync.completeExceptionally(e);
                     }
                 });
         try {
-            return level.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            return inSync.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {

@@ -39,22 +39,22 @@ public final class TopologyManager {
     private static final Logger LOG = LoggerFactory.getLogger(TopologyManager.class);
 
     /** Shorter than the REST caller's timeout. */
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(20);
 
     private final RaftHost raft;
-    private final RaftClusterStateStore log;
-    private final PeerMonitor watch;
-    private final Supplier<SiteState> machine;
+    private final RaftClusterStateStore stateStore;
+    private final PeerMonitor peerMonitor;
+    private final Supplier<SiteState> siteState;
 
     public TopologyManager(
             RaftHost raft,
-            RaftClusterStateStore log,
-            PeerMonitor watch,
-            Supplier<SiteState> machine) {
+            RaftClusterStateStore stateStore,
+            PeerMonitor peerMonitor,
+            Supplier<SiteState> siteState) {
         this.raft = raft;
-        this.log = log;
-        this.watch = watch;
-        this.machine = machine;
+        this.stateStore = stateStore;
+        this.peerMonitor = peerMonitor;
+        this.siteState = siteState;
     }
 
     /** Implements {@link SiteApi#changeSite}, and returns the new MBR as JSON. */
@@ -70,7 +70,7 @@ public final class TopologyManager {
                         "See: holdfast node move --help");
             }
             String host = Endpoint.ofHost(request.hosts().getFirst()).host();
-            return MbrFormat.toJson(move(node, host, operator)).print();
+            return MbrFormat.toJson(moveNode(node, host, operator)).print();
         }
         if (node != null) {
             return MbrFormat.toJson(
@@ -87,13 +87,13 @@ public final class TopologyManager {
         }
         return MbrFormat.toJson(
                         request.hosts().isEmpty()
-                                ? remove(site, operator)
-                                : add(site, request.hosts(), operator))
+                                ? removeSite(site, operator)
+                                : addSite(site, request.hosts(), operator))
                 .print();
     }
 
     private Mbr mbr() {
-        return StateQueries.in(log.state()).mbr();
+        return StateQueries.of(stateStore.state()).mbr();
     }
 
     /**
@@ -101,82 +101,86 @@ public final class TopologyManager {
      *
      * @throws ApiException UNKNOWN if the site was added, but not all nodes know of it yet
      */
-    private Mbr add(Site site, List<String> hosts, String operator) {
-        Mbr now = mbr();
+    private Mbr addSite(Site site, List<String> hosts, String operator) {
+        Mbr current = mbr();
         List<NodeAddress> nodes = ClusterPlan.nodes(site, hosts);
-        if (now.leaving().isPresent()) {
-            throw stillLeaves(now);
+        if (current.leaving().isPresent()) {
+            throw removalInProgress(current);
         }
-        if (!now.has(site)) {
-            requireHosts(now, site, hosts);
-            revise(now.withSite(site, nodes), true, operator, "added site " + site.word());
-        } else if (!now.nodes(site).equals(nodes) || hasJoined(nodes)) {
+        if (!current.has(site)) {
+            requireHosts(current, site, hosts);
+            commitMbr(current.withSite(site, nodes), true, operator, "added site " + site.word());
+        } else if (!current.nodes(site).equals(nodes) || hasJoined(nodes)) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Cluster "
-                            + now.name()
+                            + current.name()
                             + " has site "
                             + site.word()
                             + " already, at "
                             + String.join(
-                                    ", ", now.nodes(site).stream().map(NodeAddress::host).toList()),
+                                    ", ",
+                                    current.nodes(site).stream().map(NodeAddress::host).toList()),
                     "To put it elsewhere, first: holdfast site remove " + site.word());
         }
-        await(() -> mbr().has(site), site != Site.DR, "Site " + site.word() + " is listed");
+        awaitPropagation(
+                () -> mbr().has(site), site != Site.DR, "Site " + site.word() + " is listed");
         return mbr();
     }
 
     /** Does not wait for the moved node, which is given the new MBR before it starts. Idempotent. */
-    private Mbr move(String id, String host, String operator) {
-        Mbr now = mbr();
-        if (now.node(id).filter(node -> node.host().equals(host)).isPresent()) {
-            return now;
+    private Mbr moveNode(String id, String host, String operator) {
+        Mbr current = mbr();
+        if (current.node(id).filter(node -> node.host().equals(host)).isPresent()) {
+            return current;
         }
-        NodeMoveRules.refusal(log.state(), id, host)
+        NodeMoveRules.refusal(stateStore.state(), id, host)
                 .ifPresent(no -> {
                     throw new ApiException(
                             ApiException.Kind.REFUSED,
                             "Node " + id + " is not moved: " + no.why(),
                             no.advice());
                 });
-        if (now.siteOf(id).equals(Optional.of(now.activeSite()))
-                || watch.round().stream()
+        if (current.siteOf(id).equals(Optional.of(current.activeSite()))
+                || peerMonitor.pollAll().stream()
                         .anyMatch(seen -> seen.reachable() && seen.node().id().equals(id))) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Node " + id + " is not moved: it is running",
                     "Stop it first; see: holdfast node move --help");
         }
-        revise(now.withHost(id, host), false, operator, "moved node " + id + " to " + host);
+        commitMbr(current.withHost(id, host), false, operator, "moved node " + id + " to " + host);
         return mbr();
     }
 
     /** Idempotent until the node has joined. */
     private Mbr addStorageNode(Site site, String id, List<String> hosts, String operator) {
-        Mbr now = mbr();
-        if (site == Site.WITNESS || !now.has(site) || hosts.size() != 1) {
+        Mbr current = mbr();
+        if (site == Site.WITNESS || !current.has(site) || hosts.size() != 1) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "A storage node has one host, at site local, or at dr where there is one",
                     "See: holdfast node add --help");
         }
-        NodeAddress node = now.nodes(site).getFirst().storageBeside(id, hosts.getFirst());
-        if (!now.allNodes(site).contains(node) || hasJoined(List.of(node))) {
-            requireFree(now, node);
-            List<NodeAddress> nodes = new ArrayList<>(now.allNodes(site));
+        NodeAddress node = current.nodes(site).getFirst().storageBeside(id, hosts.getFirst());
+        if (!current.allNodes(site).contains(node) || hasJoined(List.of(node))) {
+            requireUnusedNameAndHost(current, node);
+            List<NodeAddress> nodes = new ArrayList<>(current.allNodes(site));
             nodes.add(node);
-            revise(now.withSite(site, nodes), asksOtherSite(), operator, "added node " + id);
+            commitMbr(
+                    current.withSite(site, nodes), needsOtherSite(), operator, "added node " + id);
         }
-        await(() -> mbr().node(id).isPresent(), asksOtherSite(), "Node " + id + " is listed");
+        awaitPropagation(
+                () -> mbr().node(id).isPresent(), needsOtherSite(), "Node " + id + " is listed");
         return mbr();
     }
 
-    private static void requireFree(Mbr now, NodeAddress node) {
-        if (now.leaving().isPresent()) {
-            throw stillLeaves(now);
+    private static void requireUnusedNameAndHost(Mbr current, NodeAddress node) {
+        if (current.leaving().isPresent()) {
+            throw removalInProgress(current);
         }
-        requireNotFormer(now, node.host());
-        Optional<NodeAddress> taken = now.node(node.id()).or(() -> now.nodeAt(node.host()));
+        requireNotFormerHost(current, node.host());
+        Optional<NodeAddress> taken = current.node(node.id()).or(() -> current.nodeAt(node.host()));
         if (taken.isPresent()) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -185,7 +189,10 @@ public final class TopologyManager {
                             + taken.get().id());
         }
         for (Site later : List.of(Site.DR, Site.WITNESS)) {
-            int count = now.has(later) ? 0 : later == Site.DR ? now.nodes(Site.LOCAL).size() : 1;
+            int count =
+                    current.has(later)
+                            ? 0
+                            : later == Site.DR ? current.nodes(Site.LOCAL).size() : 1;
             if (IntStream.rangeClosed(1, count)
                     .anyMatch(n -> ClusterPlan.nodeId(later, n).equals(node.id()))) {
                 throw new ApiException(
@@ -197,23 +204,24 @@ public final class TopologyManager {
     }
 
     private Mbr removeStorageNode(Site site, String id, String operator) {
-        Mbr now = mbr();
-        List<NodeAddress> nodes = new ArrayList<>(now.allNodes(site));
+        Mbr current = mbr();
+        List<NodeAddress> nodes = new ArrayList<>(current.allNodes(site));
         if (!nodes.removeIf(node -> node.id().equals(id) && node.isStorageNode())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Site " + site.word() + " has no storage node " + id,
                     "Any other node is replaced, not removed: holdfast node enrol " + id);
         }
-        if (now.leaving().isPresent()) {
-            throw stillLeaves(now);
+        if (current.leaving().isPresent()) {
+            throw removalInProgress(current);
         }
-        revise(now.withSite(site, nodes), asksOtherSite(), operator, "removed node " + id);
+        commitMbr(current.withSite(site, nodes), needsOtherSite(), operator, "removed node " + id);
         return mbr();
     }
 
-    private static void requireNotFormer(Mbr now, String host) {
-        Optional<NodeAddress> moved = now.nodeAt(host).filter(node -> !node.host().equals(host));
+    private static void requireNotFormerHost(Mbr current, String host) {
+        Optional<NodeAddress> moved =
+                current.nodeAt(host).filter(node -> !node.host().equals(host));
         if (moved.isPresent()) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -227,12 +235,12 @@ public final class TopologyManager {
     }
 
     private boolean hasJoined(List<NodeAddress> nodes) {
-        return raft.members(log.lineage()).stream()
+        return raft.members(stateStore.lineage()).stream()
                 .anyMatch(m -> nodes.stream().anyMatch(n -> n.id().equals(m.nodeId())));
     }
 
-    private void requireHosts(Mbr now, Site site, List<String> hosts) {
-        int wanted = site == Site.WITNESS ? 1 : now.nodes(Site.LOCAL).size();
+    private void requireHosts(Mbr current, Site site, List<String> hosts) {
+        int wanted = site == Site.WITNESS ? 1 : current.nodes(Site.LOCAL).size();
         if (hosts.size() != wanted || Set.copyOf(hosts).size() != wanted) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -243,10 +251,10 @@ public final class TopologyManager {
                             + (site == Site.DR ? ", as site local has" : ""),
                     "See: holdfast site add --help");
         }
-        List<DeviceResource> devices = StateQueries.in(log.state()).devices();
+        List<DeviceResource> devices = StateQueries.of(stateStore.state()).devices();
         for (String host : hosts) {
-            requireNotFormer(now, host);
-            if (now.nodeAt(host).isPresent()
+            requireNotFormerHost(current, host);
+            if (current.nodeAt(host).isPresent()
                     || devices.stream().anyMatch(d -> d.ip().equals(host))) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
@@ -261,107 +269,120 @@ public final class TopologyManager {
      *
      * @throws ApiException UNKNOWN if the removal has begun but is not complete
      */
-    private Mbr remove(Site site, String operator) {
-        Mbr now = mbr();
-        if (!now.has(site)) {
-            if (now.revision() > 1) {
-                return now; // succeed, because an interrupted command still has to revoke the site's nodes
+    private Mbr removeSite(Site site, String operator) {
+        Mbr current = mbr();
+        if (!current.has(site)) {
+            if (current.revision() > 1) {
+                return current; // succeed, because an interrupted command still has to revoke the
+                // site's nodes
             }
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
-                    "Cluster " + now.name() + " has no site " + site.word(),
+                    "Cluster " + current.name() + " has no site " + site.word(),
                     "See: holdfast node list");
         }
-        if (now.leaving().isEmpty()) {
-            revise(now.withLeaving(site), asksOtherSite(), operator, "removes site " + site.word());
-        } else if (now.leaving().get() != site) {
-            throw stillLeaves(now);
+        if (current.leaving().isEmpty()) {
+            commitMbr(
+                    current.withLeaving(site),
+                    needsOtherSite(),
+                    operator,
+                    "removes site " + site.word());
+        } else if (current.leaving().get() != site) {
+            throw removalInProgress(current);
         }
-        await(() -> !mbr().has(site), asksOtherSite(), "Site " + site.word() + " is being removed");
+        awaitPropagation(
+                () -> !mbr().has(site),
+                needsOtherSite(),
+                "Site " + site.word() + " is being removed");
         return mbr();
     }
 
-    private boolean asksOtherSite() {
-        return !log.state().isAbandoned(mbr().activeSite().peer());
+    private boolean needsOtherSite() {
+        return !stateStore.state().isAbandoned(mbr().activeSite().peer());
     }
 
-    private static ApiException stillLeaves(Mbr now) {
-        String site = now.leaving().orElseThrow().word();
+    private static ApiException removalInProgress(Mbr current) {
+        String site = current.leaving().orElseThrow().word();
         return new ApiException(
                 ApiException.Kind.REFUSED,
                 "Site " + site + " is being removed, and sites change one at a time",
                 "See what that waits for: holdfast site remove " + site);
     }
 
-    private void revise(Mbr next, boolean otherSiteToo, String operator, String what) {
-        watch.round();
-        Set<String> behind = behind(next.revision() - 1, otherSiteToo);
-        if (!behind.isEmpty()) {
+    private void commitMbr(
+            Mbr next, boolean includeOtherSite, String operator, String auditAction) {
+        peerMonitor.pollAll();
+        Set<String> lagging = laggingNodes(next.revision() - 1, includeOtherSite);
+        if (!lagging.isEmpty()) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused to change the sites: every node has to take part, and "
-                            + silent(behind),
+                            + describeLagging(lagging),
                     next.leaving().isPresent() && next.activeSite() == Site.LOCAL
                             ? "Start or upgrade them. If site dr is permanently lost, or never started, first: holdfast site abandon dr"
                             : "Start or upgrade them; see: holdfast node list");
         }
-        log.submit(new StateCommand.PutMbr(next));
-        log.submit(new StateCommand.AuditNote(operator, what, "revision " + next.revision()));
+        stateStore.submit(new StateCommand.PutMbr(next));
+        stateStore.submit(
+                new StateCommand.AuditNote(operator, auditAction, "revision " + next.revision()));
     }
 
-    private static String silent(Set<String> behind) {
+    private static String describeLagging(Set<String> lagging) {
         return "these are unreachable, behind, or of an older version: "
-                + String.join(", ", behind);
+                + String.join(", ", lagging);
     }
 
-    private Set<String> behind(long revision, boolean otherSiteToo) {
-        Map<String, TopologyChangeSteps.MemberReport> heard = new HashMap<>();
-        for (PeerMonitor.PeerStatus seen : watch.all()) {
+    private Set<String> laggingNodes(long revision, boolean includeOtherSite) {
+        Map<String, TopologyChangeSteps.MemberReport> reports = new HashMap<>();
+        for (PeerMonitor.PeerStatus seen : peerMonitor.all()) {
             seen.description()
                     .filter(_ -> seen.reachable())
                     .ifPresent(d ->
                             d.promise()
                                     .ifPresent(p ->
-                                            heard.put(
+                                            reports.put(
                                                     d.node(),
                                                     new TopologyChangeSteps.MemberReport(
                                                             d.mbrRevision(), p))));
         }
-        return TopologyChangeSteps.behind(machine.get(), revision, heard, otherSiteToo);
+        return TopologyChangeSteps.behind(siteState.get(), revision, reports, includeOtherSite);
     }
 
-    private void await(BooleanSupplier written, boolean otherSiteToo, String soFar) {
+    private void awaitPropagation(
+            BooleanSupplier written, boolean includeOtherSite, String progressMessage) {
         long began = System.nanoTime();
         while (true) {
             boolean stands = written.getAsBoolean();
-            Set<String> behind = behind(mbr().revision(), otherSiteToo);
-            if (stands && behind.isEmpty()) {
+            Set<String> lagging = laggingNodes(mbr().revision(), includeOtherSite);
+            if (stands && lagging.isEmpty()) {
                 return;
             }
-            if (System.nanoTime() - began > PATIENCE.toNanos()
+            if (System.nanoTime() - began > PROPAGATION_TIMEOUT.toNanos()
                     || Thread.currentThread().isInterrupted()) {
                 throw new ApiException(
                         ApiException.Kind.UNKNOWN,
-                        soFar
+                        progressMessage
                                 + ", and the change is not complete"
-                                + (behind.isEmpty() ? "" : "; of the nodes, " + silent(behind)),
+                                + (lagging.isEmpty()
+                                        ? ""
+                                        : "; of the nodes, " + describeLagging(lagging)),
                         "Run the same command again; see: holdfast node list");
             }
-            LockSupport.parkNanos(SiteStateMachineDriver.ROUND.toNanos());
+            LockSupport.parkNanos(SiteStateMachineDriver.POLL_INTERVAL.toNanos());
         }
     }
 
     /** Completes a site's removal (step S4) once every node knows of it. Call from the thread that adopts members. */
     public void finishRemoval() {
-        Mbr now = mbr();
-        Optional<Site> leaving = now.leaving();
-        if (leaving.isEmpty() || !behind(now.revision(), asksOtherSite()).isEmpty()) {
+        Mbr current = mbr();
+        Optional<Site> leaving = current.leaving();
+        if (leaving.isEmpty() || !laggingNodes(current.revision(), needsOtherSite()).isEmpty()) {
             return;
         }
-        Mbr next = now.withSite(leaving.get(), List.of());
+        Mbr next = current.withSite(leaving.get(), List.of());
         try {
-            raft.changeMembers(log.lineage(), members -> staying(next, members));
-            log.submitWhileLeading(new StateCommand.PutMbr(next), UUID.randomUUID());
+            raft.changeMembers(stateStore.lineage(), members -> remainingMembers(next, members));
+            stateStore.submitWhileLeading(new StateCommand.PutMbr(next), UUID.randomUUID());
         } catch (IOException | ApiException e) {
             LOG.info("Site {} is not removed yet: {}", leaving.get().word(), e.getMessage());
         } catch (InterruptedException e) {
@@ -370,7 +391,7 @@ public final class TopologyManager {
     }
 
     /** Without a witness the active site needs the majority, so the other site's nodes become listeners until adopted again. */
-    private static List<RaftMember> staying(Mbr next, List<RaftMember> members) {
+    private static List<RaftMember> remainingMembers(Mbr next, List<RaftMember> members) {
         return members.stream()
                 .filter(m -> next.node(m.nodeId()).isPresent())
                 .map(m ->

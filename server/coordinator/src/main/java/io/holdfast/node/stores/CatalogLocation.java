@@ -26,7 +26,7 @@ public final class CatalogLocation {
 
     /** Opens a node's catalog database. If an embedded one fails to open, the error says how to rebuild it. */
     public static CatalogDatabase open(NodeConfig node) throws IOException {
-        CatalogDatabaseConfig database = database(node);
+        CatalogDatabaseConfig database = databaseConfig(node);
         try {
             return CatalogDatabase.open(database);
         } catch (IOException cause) {
@@ -59,7 +59,7 @@ public final class CatalogLocation {
     }
 
     /** Returns the configuration of a node's catalog database: embedded, unless {@code node.yml} names a server. */
-    public static CatalogDatabaseConfig database(NodeConfig node) throws IOException {
+    public static CatalogDatabaseConfig databaseConfig(NodeConfig node) throws IOException {
         Path home = Files.createDirectories(folder(node));
         // SQLite's driver unpacks its native library here, because the system's temporary folder
         // may be mounted noexec.

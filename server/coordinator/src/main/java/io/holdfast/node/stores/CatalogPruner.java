@@ -18,15 +18,15 @@ import java.util.function.Supplier;
 
 /** Prunes the catalogs of fully deleted pieces, and of outbox entries that the other site has applied. Not thread-safe. */
 final class CatalogPruner {
-    private final Supplier<ClusterState> record;
-    private final NodeRpcClients peers;
+    private final Supplier<ClusterState> clusterState;
+    private final NodeRpcClients rpcClients;
 
     /** The tombstoned pieces that had no expiry left in the cluster state at the previous sweep. */
-    private Set<UUID> over = Set.of();
+    private Set<UUID> previousCandidates = Set.of();
 
-    CatalogPruner(Supplier<ClusterState> record, NodeRpcClients peers) {
-        this.record = record;
-        this.peers = peers;
+    CatalogPruner(Supplier<ClusterState> clusterState, NodeRpcClients rpcClients) {
+        this.clusterState = clusterState;
+        this.rpcClients = rpcClients;
     }
 
     /** A catalog database and its current status. */
@@ -36,35 +36,36 @@ final class CatalogPruner {
      * Sweeps all databases of both sites. Tombstones are read before the cluster state, so that an expiry in progress is seen.
      * A piece is pruned only if the previous sweep found it too, because a deposed leader may not know the newest expiries.
      */
-    void run(StateQueries lookup) throws RemoteException {
-        List<Seen> local = seen(lookup, Site.LOCAL);
-        List<Seen> dr = seen(lookup, Site.DR);
-        Set<UUID> found = new HashSet<>();
-        sweep(local, dr, found);
-        sweep(dr, local, found);
-        over = found;
+    void run(StateQueries queries) throws RemoteException {
+        List<Seen> local = databasesAt(queries, Site.LOCAL);
+        List<Seen> dr = databasesAt(queries, Site.DR);
+        Set<UUID> candidates = new HashSet<>();
+        sweep(local, dr, candidates);
+        sweep(dr, local, candidates);
+        previousCandidates = candidates;
     }
 
-    private List<Seen> seen(StateQueries lookup, Site site) throws RemoteException {
+    private List<Seen> databasesAt(StateQueries queries, Site site) throws RemoteException {
         List<Seen> all = new ArrayList<>();
-        for (Endpoint endpoint : NodeRpcClients.at(lookup, lookup.catalogAddresses(), site)) {
-            CatalogClient client = peers.catalog(endpoint);
+        for (Endpoint endpoint :
+                NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)) {
+            CatalogClient client = rpcClients.catalog(endpoint);
             all.add(new Seen(client, client.status()));
         }
         return all;
     }
 
-    private void sweep(List<Seen> databases, List<Seen> others, Set<UUID> found)
+    private void sweep(List<Seen> databases, List<Seen> others, Set<UUID> candidates)
             throws RemoteException {
         for (Seen one : databases) {
             UUID origin = one.status().database();
             // With one site nobody reads the outbox: a database that comes later gets a copy.
             long applied =
                     others.stream()
-                            .mapToLong(o -> appliedBy(o.status(), origin))
+                            .mapToLong(o -> prunableSeq(o.status(), origin))
                             .min()
                             .orElse(one.status().lastSeq());
-            sweep(one.client(), applied, found);
+            sweep(one.client(), applied, candidates);
         }
     }
 
@@ -72,24 +73,24 @@ final class CatalogPruner {
      * Returns the outbox sequence number up to which a database needs no entries. Entries that it has set aside are still
      * needed.
      */
-    private static long appliedBy(CatalogStatus status, UUID origin) {
+    private static long prunableSeq(CatalogStatus status, UUID origin) {
         return status.aside().stream()
                 .filter(a -> a.origin().equals(origin) && a.seq() > 0)
                 .mapToLong(a -> a.seq() - 1)
                 .reduce(status.appliedSeq(origin), Math::min);
     }
 
-    private void sweep(CatalogClient catalog, long outboxUpTo, Set<UUID> found)
+    private void sweep(CatalogClient catalog, long outboxUpTo, Set<UUID> candidates)
             throws RemoteException {
         List<UUID> swept = List.of();
         Optional<UUID> after = Optional.empty();
         List<UUID> forgotten;
         do {
             forgotten = catalog.sweep(swept, outboxUpTo, after);
-            ClusterState state = record.get();
+            ClusterState state = clusterState.get();
             List<UUID> ended = forgotten.stream().filter(p -> state.expiry(p).isEmpty()).toList();
-            found.addAll(ended);
-            swept = ended.stream().filter(over::contains).toList();
+            candidates.addAll(ended);
+            swept = ended.stream().filter(previousCandidates::contains).toList();
             after = forgotten.isEmpty() ? after : Optional.of(forgotten.getLast());
         } while (!forgotten.isEmpty());
     }

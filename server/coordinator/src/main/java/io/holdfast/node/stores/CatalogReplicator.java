@@ -50,32 +50,33 @@ import org.slf4j.LoggerFactory;
  */
 public final class CatalogReplicator {
     private static final Logger LOG = LoggerFactory.getLogger(CatalogReplicator.class);
-    private static final int BATCH = 500;
-    private static final Duration RETRY = Duration.ofSeconds(1);
+    private static final int BATCH_SIZE = 500;
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** The time between full copies into a database whose site still lacks some pieces. */
-    private static final Duration COPY = Duration.ofSeconds(15);
+    private static final Duration COPY_INTERVAL = Duration.ofSeconds(15);
 
-    private final Supplier<ClusterState> record;
-    private final NodeRpcClients peers;
+    private final Supplier<ClusterState> clusterState;
+    private final NodeRpcClients rpcClients;
     private final OutageTracker outages = new OutageTracker("catalog");
-    private final Map<Object, Long> done = new ConcurrentHashMap<>();
-    private final Map<Link, List<String>> aside = new ConcurrentHashMap<>();
+    private final Map<Object, Long> lastRunNanosByTask = new ConcurrentHashMap<>();
+    private final Map<Link, List<String>> deferredMessagesByLink = new ConcurrentHashMap<>();
 
     /** A catalog reports only its first deferred entries. This cursor cycles through the later ones, one batch per retry. */
-    private final Map<Link, Long> offered = new ConcurrentHashMap<>();
+    private final Map<Link, Long> retryCursorByLink = new ConcurrentHashMap<>();
 
     /** The revoked clients whose rows a full copy may have skipped. */
-    private final Map<Link, Set<UUID>> leftOut = new ConcurrentHashMap<>();
+    private final Map<Link, Set<UUID>> skippedClientsByLink = new ConcurrentHashMap<>();
 
-    private final CatalogPruner sweep;
+    private final CatalogPruner pruner;
     private final Timing timing;
 
     /** @param clusterState the newest local state, which on the leader includes all writes of earlier leaders */
-    public CatalogReplicator(Supplier<ClusterState> record, NodeRpcClients peers, Timing timing) {
-        this.record = record;
-        this.peers = peers;
-        this.sweep = new CatalogPruner(record, peers);
+    public CatalogReplicator(
+            Supplier<ClusterState> clusterState, NodeRpcClients rpcClients, Timing timing) {
+        this.clusterState = clusterState;
+        this.rpcClients = rpcClients;
+        this.pruner = new CatalogPruner(clusterState, rpcClients);
         this.timing = timing;
     }
 
@@ -108,33 +109,33 @@ public final class CatalogReplicator {
      *
      * @return whether every catalog is in sync with its counterpart
      */
-    public boolean round() {
-        StateQueries lookup = StateQueries.in(record.get());
-        Site own = lookup.state().epoch().site();
-        List<CatalogResource> catalogs = lookup.catalogs();
-        boolean level = true;
+    public boolean runOnce() {
+        StateQueries queries = StateQueries.of(clusterState.get());
+        Site own = queries.state().epoch().site();
+        List<CatalogResource> catalogs = queries.catalogs();
+        boolean inSync = true;
         Map<Endpoint, Site> silent = new LinkedHashMap<>();
         for (CatalogResource catalog : catalogs) {
-            Optional<End> here = end(lookup, catalog, own);
-            Optional<End> there = end(lookup, catalog, own.peer());
+            Optional<End> here = databaseAt(queries, catalog, own);
+            Optional<End> there = databaseAt(queries, catalog, own.peer());
             try {
                 if (here.isPresent() && there.isPresent()) {
                     // A database that several catalogs share has rows of them all.
-                    Optional<String> only =
+                    Optional<String> originFilter =
                             catalogs.size() == 1 ? Optional.empty() : Optional.of(catalog.name());
-                    if (!lookup.state()
+                    if (!queries.state()
                             .unprotectedPieces()
                             .isEmpty()) { // the other site may not have these rows
-                        remember(lookup, here.get());
+                        seedFromClusterState(queries, here.get());
                     }
-                    level &= carry(here.get(), there.get(), only);
-                    level &= carry(there.get(), here.get(), only);
+                    inSync &= replicate(here.get(), there.get(), originFilter);
+                    inSync &= replicate(there.get(), here.get(), originFilter);
                     continue;
                 }
                 if (here.isPresent()) {
                     var _ = here.get().status();
-                    if (lookup.state().hasOneSite()) {
-                        remember(lookup, here.get());
+                    if (queries.state().hasOneSite()) {
+                        seedFromClusterState(queries, here.get());
                         continue;
                     }
                 }
@@ -144,23 +145,23 @@ public final class CatalogReplicator {
                     silent.put(s.end.endpoint(), s.end.site());
                 }
             }
-            level = false;
-            here.ifPresent(end -> remember(lookup, end));
+            inSync = false;
+            here.ifPresent(end -> seedFromClusterState(queries, end));
         }
-        outages.round(silent, timing.clock().millis() * 1_000);
-        if (level && isDue(sweep, timing.of(Timing.Wait.CATALOG_SWEEP))) {
+        outages.update(silent, timing.clock().millis() * 1_000);
+        if (inSync && isDue(pruner, timing.durationOf(Timing.Wait.CATALOG_SWEEP))) {
             try {
-                sweep.run(lookup);
+                pruner.run(queries);
             } catch (RemoteException | ApiException e) {
                 LOG.debug("The catalogs are not swept: {}", e.getMessage());
             }
         }
-        return level;
+        return inSync;
     }
 
-    private Optional<End> end(StateQueries lookup, CatalogResource catalog, Site site) {
-        return lookup.at(catalog.address(), site)
-                .map(endpoint -> new End(peers.catalog(endpoint), endpoint, site));
+    private Optional<End> databaseAt(StateQueries queries, CatalogResource catalog, Site site) {
+        return queries.addressAt(catalog.address(), site)
+                .map(endpoint -> new End(rpcClients.catalog(endpoint), endpoint, site));
     }
 
     /**
@@ -168,63 +169,70 @@ public final class CatalogReplicator {
      *
      * @param originFilter if present, a target at the local site gets only the rows of this catalog
      */
-    private boolean carry(End from, End to, Optional<String> only) throws RemoteException, Silent {
-        Optional<String> wanted = only.filter(_ -> to.site() == Site.LOCAL);
+    private boolean replicate(End from, End to, Optional<String> originFilter)
+            throws RemoteException, Silent {
+        Optional<String> wanted = originFilter.filter(_ -> to.site() == Site.LOCAL);
         CatalogStatus source = from.status();
         CatalogStatus target = to.status();
-        List<CatalogStatus.DeferredChange> waiting = asideOf(source, target);
-        Link way = new Link(source.database(), to.endpoint());
-        note(way, waiting);
+        List<CatalogStatus.DeferredChange> waiting = deferredChanges(source, target);
+        Link link = new Link(source.database(), to.endpoint());
+        recordDeferred(link, waiting);
         long applied = target.appliedSeq(source.database());
-        if (!waiting.isEmpty() && isDue(way, RETRY)) {
+        if (!waiting.isEmpty() && isDue(link, RETRY_INTERVAL)) {
             for (CatalogStatus.DeferredChange row : waiting) {
                 if (row.seq() > 0) {
                     CatalogClient.OutboxPage page = from.client().readOutbox(row.seq() - 1, 1);
-                    var _ = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+                    var _ =
+                            to.client()
+                                    .apply(page.database(), filterByOrigin(wanted, page.entries()));
                 }
             }
             if (waiting.size() >= CatalogStatus.MOST_ASIDE && waiting.getLast().seq() > 0) {
                 // There may be more deferred entries, behind a compromised client's that never
                 // become applicable.
-                long after = Math.max(waiting.getLast().seq(), offered.getOrDefault(way, 0L));
-                int entries = Math.clamp(applied - after, 0, BATCH);
+                long after =
+                        Math.max(waiting.getLast().seq(), retryCursorByLink.getOrDefault(link, 0L));
+                int entries = Math.clamp(applied - after, 0, BATCH_SIZE);
                 if (entries > 0) {
                     CatalogClient.OutboxPage page = from.client().readOutbox(after, entries);
-                    var _ = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+                    var _ =
+                            to.client()
+                                    .apply(page.database(), filterByOrigin(wanted, page.entries()));
                     after += page.entries().size();
                 }
-                offered.put(way, after < applied ? after : 0);
+                retryCursorByLink.put(link, after < applied ? after : 0);
             }
         }
         if (!target.follows(source)) {
-            if (!copy(from, to, source, wanted)) {
+            if (!copyAll(from, to, source, wanted)) {
                 return false;
             }
             applied = source.lastSeq();
-            leftOut.remove(way);
+            skippedClientsByLink.remove(link);
         }
         boolean moves = applied < source.lastSeq();
         while (applied < source.lastSeq()) {
-            CatalogClient.OutboxPage page = from.client().readOutbox(applied, BATCH);
+            CatalogClient.OutboxPage page = from.client().readOutbox(applied, BATCH_SIZE);
             if (page.entries().isEmpty()) {
                 return false;
             }
             try {
-                applied = to.client().apply(page.database(), ownRows(wanted, page.entries()));
+                applied =
+                        to.client().apply(page.database(), filterByOrigin(wanted, page.entries()));
             } catch (RemoteException.Unavailable parked) {
-                if (!parked.fromServer() || !isGivenUp(page.entries(), source, to.site())) {
+                if (!parked.fromServer() || !isUnawaitedTail(page.entries(), source, to.site())) {
                     throw parked;
                 }
                 break;
             }
         }
-        if (isDue(List.of("left out", way), COPY)) {
-            copyLeftOut(from, to, way, wanted);
+        if (isDue(List.of("left out", link), COPY_INTERVAL)) {
+            copySkippedRows(from, to, link, wanted);
         }
-        return listsAwaited(from, to, moves ? asideOf(source, to.status()) : waiting);
+        return hasAwaitedRows(from, to, moves ? deferredChanges(source, to.status()) : waiting);
     }
 
-    private static List<CatalogStatus.DeferredChange> asideOf(
+    private static List<CatalogStatus.DeferredChange> deferredChanges(
             CatalogStatus source, CatalogStatus target) {
         return target.aside().stream().filter(a -> a.origin().equals(source.database())).toList();
     }
@@ -233,12 +241,12 @@ public final class CatalogReplicator {
      * Whether the target has a row for each deferred piece that {@link ReplicationWaitRules} waits for. A conflicting row
      * counts: waiting cannot resolve it and a client can cause it, so it is reported but does not prevent SYNC.
      */
-    private boolean listsAwaited(End from, End to, List<CatalogStatus.DeferredChange> rows)
+    private boolean hasAwaitedRows(End from, End to, List<CatalogStatus.DeferredChange> rows)
             throws RemoteException {
         if (rows.isEmpty()) {
             return true;
         }
-        ClusterState state = record.get();
+        ClusterState state = clusterState.get();
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         // Saves calls for the pieces that the cluster state already excludes.
         Set<UUID> givenUp =
@@ -260,8 +268,8 @@ public final class CatalogReplicator {
     }
 
     /** Whether a page ends its outbox and has only rows that are not awaited. No later entry will cause them to be deferred. */
-    private boolean isGivenUp(List<OutboxEntry> page, CatalogStatus source, Site at) {
-        ReplicationWaitRules awaited = new ReplicationWaitRules(record.get());
+    private boolean isUnawaitedTail(List<OutboxEntry> page, CatalogStatus source, Site at) {
+        ReplicationWaitRules awaited = new ReplicationWaitRules(clusterState.get());
         return page.getLast().seq() >= source.lastSeq()
                 && page.stream()
                         .map(entry -> entry.change().written())
@@ -276,7 +284,8 @@ public final class CatalogReplicator {
     }
 
     /** Replaces the rows of other catalogs with placeholders. */
-    private static List<OutboxEntry> ownRows(Optional<String> catalog, List<OutboxEntry> entries) {
+    private static List<OutboxEntry> filterByOrigin(
+            Optional<String> catalog, List<OutboxEntry> entries) {
         if (catalog.isEmpty()) {
             return entries;
         }
@@ -294,34 +303,39 @@ public final class CatalogReplicator {
                 .toList();
     }
 
-    private static CatalogFilter listed(Optional<String> only) {
-        return only.map(CatalogFilter.all()::ofOrigin).orElse(CatalogFilter.all()).withForgotten();
+    private static CatalogFilter copyFilter(Optional<String> originFilter) {
+        return originFilter
+                .map(CatalogFilter.all()::ofOrigin)
+                .orElse(CatalogFilter.all())
+                .withForgotten();
     }
 
     /**
      * Offers all rows of each revoked client until none is pending. The outbox does not deliver rows that a full copy skipped,
      * and a new leader does not know which those are.
      */
-    private void copyLeftOut(End from, End to, Link way, Optional<String> only)
+    private void copySkippedRows(End from, End to, Link link, Optional<String> originFilter)
             throws RemoteException {
-        Set<UUID> clients = leftOut.get(way);
+        Set<UUID> clients = skippedClientsByLink.get(link);
         Set<UUID> still = new HashSet<>();
         for (UUID client :
                 clients == null
-                        ? new ReplicationWaitRules(record.get()).revokedClients()
+                        ? new ReplicationWaitRules(clusterState.get()).revokedClients()
                         : clients) {
             Optional<PageToken> next = Optional.empty();
             do {
-                CatalogPage page = from.client().list(listed(only).ofClient(client), next, BATCH);
+                CatalogPage page =
+                        from.client()
+                                .list(copyFilter(originFilter).ofClient(client), next, BATCH_SIZE);
                 next = page.next();
                 if (!page.pieces().isEmpty()
-                        && to.client().copy(way.origin(), page.pieces(), OptionalLong.empty())
+                        && to.client().copy(link.origin(), page.pieces(), OptionalLong.empty())
                                 > 0) {
                     still.add(client);
                 }
             } while (next.isPresent());
         }
-        leftOut.put(way, still);
+        skippedClientsByLink.put(link, still);
     }
 
     /**
@@ -329,17 +343,17 @@ public final class CatalogReplicator {
      *
      * @return whether it now has all that {@link ReplicationWaitRules} waits for
      */
-    private boolean copy(End from, End to, CatalogStatus source, Optional<String> only)
+    private boolean copyAll(End from, End to, CatalogStatus source, Optional<String> originFilter)
             throws RemoteException {
-        if (!isDue(List.of("copy", source.database(), to.endpoint()), COPY)) {
+        if (!isDue(List.of("copy", source.database(), to.endpoint()), COPY_INTERVAL)) {
             return false;
         }
-        ReplicationWaitRules awaited = new ReplicationWaitRules(record.get());
+        ReplicationWaitRules awaited = new ReplicationWaitRules(clusterState.get());
         Optional<PageToken> next = Optional.empty();
         long copied = 0;
         int waiting = 0;
         do {
-            CatalogPage page = from.client().list(listed(only), next, BATCH);
+            CatalogPage page = from.client().list(copyFilter(originFilter), next, BATCH_SIZE);
             next = page.next();
             List<CatalogPiece> wanted = new ArrayList<>();
             List<CatalogPiece> others = new ArrayList<>();
@@ -372,11 +386,11 @@ public final class CatalogReplicator {
     }
 
     /** Fills an empty database with the rows in the cluster state. The rest comes from the other site. */
-    private void remember(StateQueries lookup, End here) {
+    private void seedFromClusterState(StateQueries queries, End here) {
         Set<String> own =
-                lookup.catalogs().stream()
+                queries.catalogs().stream()
                         .filter(c ->
-                                lookup.at(c.address(), here.site())
+                                queries.addressAt(c.address(), here.site())
                                         .equals(Optional.of(here.endpoint())))
                         .map(CatalogResource::name)
                         .collect(Collectors.toSet());
@@ -386,7 +400,7 @@ public final class CatalogReplicator {
                 return;
             }
             List<CatalogRow> rows = new ArrayList<>();
-            for (JobRecord job : lookup.state().jobs()) {
+            for (JobRecord job : queries.state().jobs()) {
                 if (job.row().isPresent()
                         && job.pieceHeader().isPresent()
                         && job.expiredMicros() == 0
@@ -395,8 +409,10 @@ public final class CatalogReplicator {
                 }
             }
             long added = 0;
-            for (int i = 0; i < rows.size(); i += BATCH) {
-                added += here.client().rebuild(rows.subList(i, Math.min(rows.size(), i + BATCH)));
+            for (int i = 0; i < rows.size(); i += BATCH_SIZE) {
+                added +=
+                        here.client()
+                                .rebuild(rows.subList(i, Math.min(rows.size(), i + BATCH_SIZE)));
             }
             if (added > 0) {
                 LOG.warn(
@@ -409,48 +425,49 @@ public final class CatalogReplicator {
         }
     }
 
-    private boolean isDue(Object what, Duration every) {
+    private boolean isDue(Object task, Duration interval) {
         long now = System.nanoTime();
-        Long before = done.get(what);
-        if (before != null && now - before < every.toNanos()) {
+        Long before = lastRunNanosByTask.get(task);
+        if (before != null && now - before < interval.toNanos()) {
             return false;
         }
-        done.put(what, now);
+        lastRunNanosByTask.put(task, now);
         return true;
     }
 
     /** Omits backups that are still being replicated: a large one that smaller ones have overtaken is not a problem. */
-    private void note(Link way, List<CatalogStatus.DeferredChange> waiting) {
+    private void recordDeferred(Link link, List<CatalogStatus.DeferredChange> waiting) {
         Set<UUID> underWay =
-                waiting.isEmpty() ? Set.of() : piecesOf(record.get().unprotectedPieces());
-        aside.put(
-                way,
+                waiting.isEmpty() ? Set.of() : piecesOf(clusterState.get().unprotectedPieces());
+        deferredMessagesByLink.put(
+                link,
                 waiting.stream()
                         .filter(a -> !(a.awaitsPiece() && underWay.contains(a.piece())))
                         .map(a ->
                                 "The row of backup "
                                         + a.piece()
                                         + " is set aside at catalog "
-                                        + way.to()
+                                        + link.to()
                                         + ", others continue: "
                                         + a.reason())
                         .toList());
     }
 
     /** The catalogs that did not answer in the newest round. */
-    public Set<Endpoint> silent() {
+    public Set<Endpoint> unreachableCatalogs() {
         return outages.facts().stream().map(Fact.Unanswered::endpoint).collect(Collectors.toSet());
     }
 
     /** Describes the rows that the receiving catalogs had deferred in the latest round. */
-    public List<String> setAside() {
-        return aside.values().stream().flatMap(List::stream).sorted().toList();
+    public List<String> deferredRowMessages() {
+        return deferredMessagesByLink.values().stream().flatMap(List::stream).sorted().toList();
     }
 
     /** The rows that are set aside, and the catalogs that did not answer in the newest round. */
     public List<Fact> facts() {
         return Stream.<Fact>concat(
-                        setAside().stream().map(Fact.SetAside::new), outages.facts().stream())
+                        deferredRowMessages().stream().map(Fact.SetAside::new),
+                        outages.facts().stream())
                 .toList();
     }
 }

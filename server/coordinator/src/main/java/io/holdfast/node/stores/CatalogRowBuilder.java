@@ -32,14 +32,14 @@ import java.util.UUID;
  * if its job was never known and it has less than half the files or bytes of the previous good one.
  */
 public final class CatalogRowBuilder {
-    private static final String FILES = "files";
+    private static final String FILES_KEY = "files";
 
     private final ClusterState state;
-    private final Set<UUID> seen = new HashSet<>();
-    private final Map<UUID, CatalogRecord> newestGood = new HashMap<>();
-    private final Map<UUID, PieceHeader> lastOfWalJob = new HashMap<>();
-    private String firstTwin = "";
-    private long twins;
+    private final Set<UUID> seenPieces = new HashSet<>();
+    private final Map<UUID, CatalogRecord> newestGoodByClient = new HashMap<>();
+    private final Map<UUID, PieceHeader> lastFrameByWalJob = new HashMap<>();
+    private String firstDuplicate = "";
+    private long duplicateCount;
 
     /** How a PIECE frame relates to the cluster state. */
     public enum Kind {
@@ -70,7 +70,7 @@ public final class CatalogRowBuilder {
                                 .filter(job -> job.state() != JobState.OPEN)
                                 .isEmpty();
         if (WalSource.isOf(header.record()) && !header.part() && mayCount) {
-            lastOfWalJob.merge(header.job(), header, WalCheckpoints::later);
+            lastFrameByWalJob.merge(header.job(), header, WalCheckpoints::later);
         }
     }
 
@@ -79,24 +79,24 @@ public final class CatalogRowBuilder {
         ChunkId id = header.id();
         // An adopted checkpoint of WAL has a job of its own.
         Optional<JobRecord> job =
-                JobPlanner.makerOf(state, header.record().piece())
+                JobPlanner.findBackupJob(state, header.record().piece())
                         .filter(JobRecord::isLog)
                         .or(() -> state.job(header.job()));
-        Kind ofJob =
+        Kind jobKind =
                 job.isEmpty()
                         ? state.isForgotten(header.job()) ? Kind.RECORDED : Kind.UNKNOWN
                         : kind(job.get(), id);
         boolean isCheckpoint = WalCheckpoints.isCheckpoint(header);
         Kind kind =
                 isCheckpoint && job.flatMap(JobRecord::row).isEmpty()
-                        ? checkpointKind(header, ofJob)
-                        : ofJob;
+                        ? checkpointKind(header, jobKind)
+                        : jobKind;
         if (header.part() || kind == Kind.LEFT_BEHIND) {
             return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
         }
-        if (!seen.add(header.record().piece())) {
-            if (twins++ == 0) {
-                firstTwin =
+        if (!seenPieces.add(header.record().piece())) {
+            if (duplicateCount++ == 0) {
+                firstDuplicate =
                         "backup "
                                 + header.record().piece()
                                 + " of client "
@@ -109,30 +109,30 @@ public final class CatalogRowBuilder {
                         .orElseGet(() ->
                                 isCheckpoint
                                         ? WalCheckpoints.row(header).record()
-                                        : judged(header, kind));
+                                        : rowFromHeader(header, kind));
         if (JobRecord.isWhole(row)
                 && !row.optional().containsKey(CatalogRecord.IMPORTED)
                 && !row.optional().containsKey(JobRecord.PARTIAL)) {
-            newestGood.put(row.client(), row);
+            newestGoodByClient.put(row.client(), row);
         }
         return new Found(header, kind, new CatalogRow(row, id));
     }
 
     /** Returns a warning if any {@linkplain Kind#TWIN duplicate pieces} have been seen. */
-    public Optional<String> twins() {
-        return twins == 0
+    public Optional<String> duplicatesWarning() {
+        return duplicateCount == 0
                 ? Optional.empty()
                 : Optional.of(
                         "Some jobs have left more than one complete backup (%d more), first %s. A catalog that is made of this store lists the earliest, which its job may not have reported."
-                                .formatted(twins, firstTwin));
+                                .formatted(duplicateCount, firstDuplicate));
     }
 
     /** The last checkpoint of a job without a backup is a new backup, also if that job has failed. */
-    private Kind checkpointKind(PieceHeader checkpoint, Kind ofJob) {
-        if (!lastOfWalJob.getOrDefault(checkpoint.job(), checkpoint).equals(checkpoint)) {
+    private Kind checkpointKind(PieceHeader checkpoint, Kind jobKind) {
+        if (!lastFrameByWalJob.getOrDefault(checkpoint.job(), checkpoint).equals(checkpoint)) {
             return Kind.LEFT_BEHIND;
         }
-        return ofJob == Kind.LEFT_BEHIND ? Kind.UNKNOWN : ofJob;
+        return jobKind == Kind.LEFT_BEHIND ? Kind.UNKNOWN : jobKind;
     }
 
     private static Kind kind(JobRecord job, ChunkId id) {
@@ -145,7 +145,7 @@ public final class CatalogRowBuilder {
     }
 
     /** Returns the cluster state's rows for pieces whose frames were not found. */
-    public List<CatalogRow> absent() {
+    public List<CatalogRow> rowsWithoutFrames() {
         Set<UUID> lost = state.lostPieces();
         return state.jobs().stream()
                 .filter(job ->
@@ -157,22 +157,23 @@ public final class CatalogRowBuilder {
                                 || state.expiry(job.row().orElseThrow().piece()).isPresent())
                 .map(job ->
                         new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()))
-                .filter(row -> !seen.contains(row.piece()))
+                .filter(row -> !seenPieces.contains(row.piece()))
                 .toList();
     }
 
     /** Reconstructs a catalog row's job as complete and unprotected. Empty if its job id or its client is unknown. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow listed, String message) {
         CatalogRecord row = listed.record();
-        Optional<UUID> id = StateQueries.uuid(row.optional().getOrDefault("job", ""));
+        Optional<UUID> id = StateQueries.parseUuid(row.optional().getOrDefault("job", ""));
         Optional<JobRecord> known = id.flatMap(state::job);
         return known.map(JobRecord::job)
                 .or(() ->
                         id.flatMap(job ->
-                                StateQueries.in(state)
+                                StateQueries.of(state)
                                         .client(row.client())
                                         .map(client ->
-                                                JobPlanner.backupOf(row, client.view(), job))))
+                                                JobPlanner.reconstructBackup(
+                                                        row, client.view(), job))))
                 .map(job ->
                         new JobRecord(
                                 job,
@@ -187,7 +188,7 @@ public final class CatalogRowBuilder {
                                 known.map(JobRecord::endedMicros).orElse(row.backupTimeMicros()),
                                 Optional.of(row),
                                 Optional.of(listed.header()),
-                                new JobTotals(files(row), 0, row.sizeBytes(), 0, 0, 0, 1),
+                                new JobTotals(fileCount(row), 0, row.sizeBytes(), 0, 0, 0, 1),
                                 message,
                                 Optional.empty(),
                                 0,
@@ -206,33 +207,36 @@ public final class CatalogRowBuilder {
     }
 
     /** Returns a row's file count; 0 if the field, which an agent wrote, is not a number. */
-    public static long files(CatalogRecord row) {
-        String said = row.optional().getOrDefault(FILES, "");
-        return said.matches("[0-9]{1,18}") ? AgentReportTruncator.count(Long.parseLong(said)) : 0;
+    public static long fileCount(CatalogRecord row) {
+        String reported = row.optional().getOrDefault(FILES_KEY, "");
+        return reported.matches("[0-9]{1,18}")
+                ? AgentReportTruncator.clampCount(Long.parseLong(reported))
+                : 0;
     }
 
-    private CatalogRecord judged(PieceHeader header, Kind kind) {
-        CatalogRecord said = header.record();
-        Map<String, String> fields = new TreeMap<>(said.optional());
+    private CatalogRecord rowFromHeader(PieceHeader header, Kind kind) {
+        CatalogRecord reported = header.record();
+        Map<String, String> fields = new TreeMap<>(reported.optional());
         fields.put("job", header.job().toString());
         fields.put("root", header.root().toString());
-        fields.put(FILES, Long.toString(files(said)));
-        CatalogRecord before = newestGood.get(said.client());
+        fields.put(FILES_KEY, Long.toString(fileCount(reported)));
+        CatalogRecord before = newestGoodByClient.get(reported.client());
         boolean lacks =
                 kind == Kind.RECORDED
-                        ? state.backedMicros(said.client())
-                                .filter(good -> good < said.backupTimeMicros())
+                        ? state.backedMicros(reported.client())
+                                .filter(good -> good < reported.backupTimeMicros())
                                 .isPresent()
                         : before != null
-                                && (files(said) * 2 < files(before)
-                                        || said.sizeBytes() < before.sizeBytes() / 2);
+                                && (fileCount(reported) * 2 < fileCount(before)
+                                        || reported.sizeBytes() < before.sizeBytes() / 2);
         if (lacks
-                && !WalSource.isOf(said)
+                && !WalSource.isOf(reported)
                 && !fields.containsKey(CatalogRecord.IMPORTED)
                 && !fields.containsKey(JobRecord.PARTIAL)) {
             fields.put(
-                    JobRecord.LACKS, fields.getOrDefault(CatalogRecord.SOURCES, said.dataPiece()));
+                    JobRecord.LACKS,
+                    fields.getOrDefault(CatalogRecord.SOURCES, reported.dataPiece()));
         }
-        return said.with(AgentReportTruncator.count(said.sizeBytes()), fields);
+        return reported.with(AgentReportTruncator.clampCount(reported.sizeBytes()), fields);
     }
 }

@@ -23,78 +23,81 @@ import java.util.Optional;
  * memory. Thread-safe.
  */
 public final class DiskSpaceMonitor {
-    private static final Duration EVERY = Duration.ofHours(1);
-    private static final int LOOKS = 7 * 24;
+    private static final Duration SAMPLE_INTERVAL = Duration.ofHours(1);
+    private static final int MAX_SAMPLES = 7 * 24;
 
     /** A forecast needs a whole day, because growth during the nightly backups is not representative. */
-    private static final Duration ENOUGH = Duration.ofDays(1);
+    private static final Duration MIN_FORECAST_SPAN = Duration.ofDays(1);
 
     /** Results are cached, because every other node polls for them. */
-    private static final Duration FRESH = Duration.ofSeconds(2);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(2);
 
-    private final Map<Path, Deque<Sample>> folders = new LinkedHashMap<>();
+    private final Map<Path, Deque<Sample>> samplesByFolder = new LinkedHashMap<>();
 
     /** For each folder, the first one that is on the same disk. */
-    private final Map<Path, Path> named = new HashMap<>();
+    private final Map<Path, Path> firstFolderOnDisk = new HashMap<>();
 
     private final InstantSource clock;
-    private long looked;
-    private List<Disk> newest = List.of();
+    private long lastCheckMicros;
+    private List<Disk> cachedDisks = List.of();
 
     record Sample(long micros, long freeBytes) {}
 
     /** @param folders the node's folders; those on the same disk are reported once */
     public DiskSpaceMonitor(List<Path> folders, InstantSource clock) {
         this.clock = clock;
-        folders.forEach(folder -> this.folders.put(folder, new ArrayDeque<>()));
+        folders.forEach(folder -> this.samplesByFolder.put(folder, new ArrayDeque<>()));
     }
 
-    public synchronized List<Disk> look() {
+    public synchronized List<Disk> disks() {
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
-        if (Math.abs(now - looked) < FRESH.toMillis() * 1000) {
-            return newest;
+        if (Math.abs(now - lastCheckMicros) < CACHE_TTL.toMillis() * 1000) {
+            return cachedDisks;
         }
         List<Disk> disks = new ArrayList<>();
         Map<FileStore, Path> seen = new HashMap<>();
-        folders.forEach((folder, looks) -> {
+        samplesByFolder.forEach((folder, samples) -> {
             try {
                 FileStore store = Files.getFileStore(folder);
                 Path first = seen.computeIfAbsent(store, _ -> folder);
-                named.put(folder, first);
+                firstFolderOnDisk.put(folder, first);
                 if (first.equals(folder)) {
                     long free = store.getUsableSpace();
-                    Sample look = new Sample(now, free);
-                    Sample last = looks.peekLast();
-                    if (last == null || Math.abs(now - last.micros()) >= EVERY.toMillis() * 1000) {
-                        looks.add(look);
-                        if (looks.size() > LOOKS) {
-                            looks.remove();
+                    Sample sample = new Sample(now, free);
+                    Sample last = samples.peekLast();
+                    if (last == null
+                            || Math.abs(now - last.micros()) >= SAMPLE_INTERVAL.toMillis() * 1000) {
+                        samples.add(sample);
+                        if (samples.size() > MAX_SAMPLES) {
+                            samples.remove();
                         }
                     }
-                    long full = fullMicros(looks.getFirst(), look);
+                    long full = forecastFullMicros(samples.getFirst(), sample);
                     disks.add(new Disk(folder.toString(), free, store.getTotalSpace(), full));
                 }
             } catch (IOException e) {
                 // Ignored: an inaccessible folder has already stopped the node.
             }
         });
-        looked = now;
-        newest = List.copyOf(disks);
-        return newest;
+        lastCheckMicros = now;
+        cachedDisks = List.copyOf(disks);
+        return cachedDisks;
     }
 
     /** Returns the disk that holds one of the monitored folders. */
     public synchronized Optional<Disk> diskOf(Path folder) {
-        return look().stream()
-                .filter(disk -> disk.folder().equals(named.getOrDefault(folder, folder).toString()))
+        return disks().stream()
+                .filter(disk ->
+                        disk.folder()
+                                .equals(firstFolderOnDisk.getOrDefault(folder, folder).toString()))
                 .findFirst();
     }
 
     /** Extrapolates when a disk will be full; 0 if unknown or never. */
-    static long fullMicros(Sample first, Sample newest) {
+    static long forecastFullMicros(Sample first, Sample newest) {
         long elapsed = newest.micros() - first.micros();
         long used = first.freeBytes() - newest.freeBytes();
-        if (elapsed < ENOUGH.toMillis() * 1000 || used <= 0) {
+        if (elapsed < MIN_FORECAST_SPAN.toMillis() * 1000 || used <= 0) {
             return 0;
         }
         double left = (double) newest.freeBytes() / used * elapsed;

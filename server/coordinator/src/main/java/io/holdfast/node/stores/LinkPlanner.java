@@ -18,7 +18,7 @@ import java.util.TreeMap;
 
 /** Divides the link's rate among a site's stores, and estimates when their backlog will have been sent. Pure. */
 final class LinkPlanner {
-    private static final Duration HORIZON = Duration.ofDays(366);
+    private static final Duration FORECAST_HORIZON = Duration.ofDays(366);
 
     private LinkPlanner() {}
 
@@ -35,7 +35,7 @@ final class LinkPlanner {
      *
      * @param others the last reports of the site's other stores
      */
-    static long share(LinkResource link, Instant now, List<ShipFlow> others) {
+    static long rateShare(LinkResource link, Instant now, List<ShipFlow> others) {
         long senders = 1 + others.stream().filter(ShipFlow::sending).count();
         return link.rateAt(now).map(rate -> rate / senders).orElse(FrameShipper.NO_LIMIT);
     }
@@ -56,21 +56,21 @@ final class LinkPlanner {
                         "storage " + store.getKey() + " does not report its backlog");
             }
         }
-        List<ShipFlow> behind =
+        List<ShipFlow> laggingFlows =
                 stores.values().stream()
                         .flatMap(Optional::stream)
                         .filter(flow -> flow.backlogBytes() > 0)
                         .toList();
-        long backlog = behind.stream().mapToLong(ShipFlow::backlogBytes).sum();
-        if (behind.isEmpty()) {
+        long backlogBytes = laggingFlows.stream().mapToLong(ShipFlow::backlogBytes).sum();
+        if (laggingFlows.isEmpty()) {
             return new LinkView(to.word(), limit, office, 0L, null, null);
         }
-        Estimate estimate = estimate(link, now, behind, backlog);
+        Estimate estimate = estimate(link, now, laggingFlows, backlogBytes);
         return new LinkView(
                 to.word(),
                 limit,
                 office,
-                backlog,
+                backlogBytes,
                 estimate instanceof At(Instant time)
                         ? Moment.of(ChronoUnit.MICROS.between(Instant.EPOCH, time))
                         : null,
@@ -85,21 +85,22 @@ final class LinkPlanner {
 
     /** Estimates when the backlog will have been sent, applying the rate limits of office hours and nights in turn. */
     private static Estimate estimate(
-            LinkResource link, Instant now, List<ShipFlow> behind, long backlog) {
-        if (!behind.stream().allMatch(ShipFlow::moving)) {
+            LinkResource link, Instant now, List<ShipFlow> laggingFlows, long backlogBytes) {
+        if (!laggingFlows.stream().allMatch(ShipFlow::moving)) {
             return new Unknown("replication is not making progress");
         }
         // A store that keeps running into its limit shows that the link carries that much.
-        long proven = behind.stream().anyMatch(ShipFlow::limited) ? link.rateAt(now).orElse(0L) : 0;
+        long proven =
+                laggingFlows.stream().anyMatch(ShipFlow::limited) ? link.rateAt(now).orElse(0L) : 0;
         long measured =
-                behind.stream().allMatch(flow -> flow.linkSpeed() > 0)
-                        ? behind.stream().mapToLong(ShipFlow::linkSpeed).sum()
+                laggingFlows.stream().allMatch(flow -> flow.linkSpeed() > 0)
+                        ? laggingFlows.stream().mapToLong(ShipFlow::linkSpeed).sum()
                         : 0;
         if (proven == 0 && measured == 0) {
             return new Unknown("the speed has not been measured yet");
         }
-        Instant horizon = now.plus(HORIZON);
-        double left = backlog;
+        Instant horizon = now.plus(FORECAST_HORIZON);
+        double left = backlogBytes;
         for (Instant from = now; from.isBefore(horizon); ) {
             Optional<Long> limit = link.rateAt(from);
             if (limit.isEmpty() && measured == 0) {

@@ -9,23 +9,23 @@ import java.util.Map;
 
 /** Tracks since when each storage or catalog has not answered this node. Thread-safe. */
 public final class OutageTracker {
-    private final String type;
-    private volatile List<Fact.Unanswered> known = List.of();
+    private final String serviceType;
+    private volatile List<Fact.Unanswered> outages = List.of();
 
-    /** @param type {@code storage} or {@code catalog} */
-    public OutageTracker(String type) {
-        this.type = type;
+    /** @param serviceType {@code storage} or {@code catalog} */
+    public OutageTracker(String serviceType) {
+        this.serviceType = serviceType;
     }
 
     /** Records the endpoints that did not respond in a full round. The others have answered, or are not in use any more. */
-    public synchronized void round(Map<Endpoint, Site> silent, long nowMicros) {
+    public synchronized void update(Map<Endpoint, Site> unreachable, long nowMicros) {
         Map<Endpoint, Long> since = new HashMap<>();
-        known.forEach(f -> since.put(f.endpoint(), Math.min(f.sinceMicros(), nowMicros)));
-        known =
-                silent.entrySet().stream()
+        outages.forEach(f -> since.put(f.endpoint(), Math.min(f.sinceMicros(), nowMicros)));
+        outages =
+                unreachable.entrySet().stream()
                         .map(s ->
                                 new Fact.Unanswered(
-                                        type,
+                                        serviceType,
                                         s.getKey(),
                                         s.getValue(),
                                         since.getOrDefault(s.getKey(), nowMicros)))
@@ -34,6 +34,6 @@ public final class OutageTracker {
 
     /** The endpoints that did not respond in the latest round. */
     public List<Fact.Unanswered> facts() {
-        return known;
+        return outages;
     }
 }

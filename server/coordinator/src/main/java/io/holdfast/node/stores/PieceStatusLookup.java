@@ -22,54 +22,56 @@ import java.util.stream.Collectors;
 
 /** Looks up a pool member's piece in the cluster state and the catalogs. Thread-safe. */
 final class PieceStatusLookup {
-    private static final int MOST = 10_000;
+    private static final int MAX_CACHED_PIECES = 10_000;
 
-    private final Function<UUID, CatalogResponses<CatalogPiece>> rows;
-    private final WeakMemoizer<ClusterState, BiPredicate<UUID, Long>> revoked =
+    private final Function<UUID, CatalogResponses<CatalogPiece>> catalogLookup;
+    private final WeakMemoizer<ClusterState, BiPredicate<UUID, Long>> revokedSinceCache =
             new WeakMemoizer<>();
-    private final WeakMemoizer<ClusterState, Map<ChunkId, UUID>> givenUp = new WeakMemoizer<>();
-    private final Cache<ChunkId, PieceStatus> said =
+    private final WeakMemoizer<ClusterState, Map<ChunkId, UUID>> expiringRevokedCache =
+            new WeakMemoizer<>();
+    private final Cache<ChunkId, PieceStatus> statusCache =
             CacheBuilder.newBuilder()
-                    .maximumSize(MOST)
+                    .maximumSize(MAX_CACHED_PIECES)
                     .expireAfterWrite(Duration.ofMinutes(1))
                     .build();
 
     /** @param catalogLookup queries the catalogs for a piece */
-    PieceStatusLookup(Function<UUID, CatalogResponses<CatalogPiece>> rows) {
-        this.rows = rows;
+    PieceStatusLookup(Function<UUID, CatalogResponses<CatalogPiece>> catalogLookup) {
+        this.catalogLookup = catalogLookup;
     }
 
     /** The pieces of a job in the cluster state need no catalog lookup: that job decides which of them is kept. */
-    PieceStatus on(ClusterState state, PieceHeader piece) {
+    PieceStatus statusOf(ClusterState state, PieceHeader piece) {
         if (state.job(piece.job()).isPresent()) {
             return PieceStatus.VOUCHED;
         }
-        PieceStatus word = said.getIfPresent(piece.id());
-        if (word == null) {
-            word = of(rows.apply(piece.record().piece()), piece.id());
-            said.put(piece.id(), word);
+        PieceStatus status = statusCache.getIfPresent(piece.id());
+        if (status == null) {
+            status = fromCatalogs(catalogLookup.apply(piece.record().piece()), piece.id());
+            statusCache.put(piece.id(), status);
         }
-        return word;
+        return status;
     }
 
     /** Compares headers, because a job can commit many PIECE frames for one piece, and its row names only one. */
-    static PieceStatus of(CatalogResponses<CatalogPiece> asked, ChunkId header) {
-        if (asked.found().stream().anyMatch(one -> one.row().header().equals(header))) {
+    static PieceStatus fromCatalogs(CatalogResponses<CatalogPiece> responses, ChunkId header) {
+        if (responses.found().stream().anyMatch(one -> one.row().header().equals(header))) {
             return PieceStatus.VOUCHED;
         }
-        return asked.silent().isEmpty() && asked.asked() > 0
+        return responses.failures().isEmpty() && responses.serverCount() > 0
                 ? PieceStatus.NOBODYS
                 : PieceStatus.UNKNOWN;
     }
 
     boolean isRevoked(ClusterState state, PieceHeader piece) {
-        return revoked.of(state, ClusterState::revokedSince)
+        return revokedSinceCache
+                .of(state, ClusterState::revokedSince)
                 .test(piece.record().client(), piece.record().backupTimeMicros());
     }
 
     /** Returns the pieces of revoked clients that a lock or a hold keeps from expiring. */
-    Set<ChunkId> unendable(ClusterState state, Instant now) {
-        BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
+    Set<ChunkId> retainedRevokedPieces(ClusterState state, Instant now) {
+        BiPredicate<UUID, Long> since = revokedSinceCache.of(state, ClusterState::revokedSince);
         return state.jobs().stream()
                 .filter(job ->
                         job.row()
@@ -99,11 +101,12 @@ final class PieceStatusLookup {
         return backups;
     }
 
-    Map<ChunkId, UUID> givenUp(ClusterState state) {
-        return givenUp.of(
+    Map<ChunkId, UUID> expiringRevokedPieces(ClusterState state) {
+        return expiringRevokedCache.of(
                 state,
                 _ -> {
-                    BiPredicate<UUID, Long> since = revoked.of(state, ClusterState::revokedSince);
+                    BiPredicate<UUID, Long> since =
+                            revokedSinceCache.of(state, ClusterState::revokedSince);
                     return state.endings().stream()
                             .flatMap(ending -> ending.piece().stream())
                             .filter(piece -> since.test(piece.client(), 0L))

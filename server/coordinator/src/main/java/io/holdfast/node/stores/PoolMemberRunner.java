@@ -56,27 +56,27 @@ import java.util.stream.Collectors;
 /** Runs this node's storage as a pool member once the cluster state assigns it. Opens no connections before that. Thread-safe. */
 public final class PoolMemberRunner
         implements PoolAssignment, StorageClusterStateView, AutoCloseable {
-    private static final Duration BUSY = Duration.ofSeconds(1);
-    private static final Duration CALM = Duration.ofSeconds(10);
+    private static final Duration BUSY_POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(10);
 
-    private final Endpoint own;
+    private final Endpoint endpoint;
     private final Site site;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final Supplier<RequestContext> contexts;
     private final ChannelCache channels;
     private final InstantSource clock;
-    private final PieceStatusLookup words;
+    private final PieceStatusLookup pieceStatusLookup;
     private final BooleanSupplier booting;
     private final PoolRebalancer rebalancer;
     private final PoolGridMembership grid;
-    private volatile IntSupplier writers = () -> 0;
+    private volatile IntSupplier writerCount = () -> 0;
     private volatile Function<UUID, FrameRepairer.Budget> budgets;
-    private volatile Assignment seat = new Assignment(List.of(), Optional.empty());
-    private volatile Over over =
+    private volatile Assignment cachedAssignment = new Assignment(List.of(), Optional.empty());
+    private volatile Over cachedEnded =
             new Over(ClusterState.empty(), 0, new Ended(Set.of(), EndedJobPieces.NONE));
 
     /** Caches this store's pool for one list of all pools. */
-    private record Assignment(List<PoolResource> all, Optional<PoolResource> own) {}
+    private record Assignment(List<PoolResource> allPools, Optional<PoolResource> ownPool) {}
 
     /** Caches the expired and leftover pieces for one cluster state and one minute. */
     private record Over(ClusterState state, long minute, Ended ended) {}
@@ -91,23 +91,23 @@ public final class PoolMemberRunner
      */
     public PoolMemberRunner(
             FolderChunkStore store,
-            Endpoint own,
+            Endpoint endpoint,
             Site site,
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             TlsMaterial tls,
             Supplier<Epoch> epoch,
-            FrameRepairer.RemoteStore far,
-            Function<UUID, CatalogResponses<CatalogPiece>> rows,
+            FrameRepairer.RemoteStore otherSiteStore,
+            Function<UUID, CatalogResponses<CatalogPiece>> catalogLookup,
             BooleanSupplier booting,
-            Path work,
+            Path workDir,
             SecurityAlarmSink alarms,
             InstantSource clock) {
         this.budgets = _ -> FrameRepairer.Budget.unlimited(store);
-        this.words = new PieceStatusLookup(rows);
+        this.pieceStatusLookup = new PieceStatusLookup(catalogLookup);
         this.booting = booting;
-        this.own = own;
+        this.endpoint = endpoint;
         this.site = site;
-        this.record = record;
+        this.clusterState = clusterState;
         this.contexts = WireCodec.contexts(tls.identity().cluster(), epoch);
         this.channels = new ChannelCache(tls, alarms);
         this.clock = clock;
@@ -117,15 +117,15 @@ public final class PoolMemberRunner
                         store,
                         this,
                         member -> new PoolMemberClient(channel(member), contexts),
-                        far,
-                        () -> writers.getAsInt(),
+                        otherSiteStore,
+                        () -> writerCount.getAsInt(),
                         clock);
         this.grid =
                 new PoolGridMembership(
                         tls.identity().id(),
                         rebalancer,
                         (hosts, worker) ->
-                                GridEngine.load().start(tls, hosts, work, worker, alarms),
+                                GridEngine.load().start(tls, hosts, workDir, worker, alarms),
                         System::nanoTime);
         store.poolWith(rebalancer);
     }
@@ -138,40 +138,40 @@ public final class PoolMemberRunner
         return grid;
     }
 
-    public PoolRebalancer leveller() {
+    public PoolRebalancer rebalancer() {
         return rebalancer;
     }
 
     /** Lets a storage service commit together with the other members. Call before it starts serving. */
-    public void serves(StorageService storage) {
+    public void attach(StorageService storage) {
         storage.joins(this);
-        writers = storage::writers;
+        writerCount = storage::writers;
         budgets = client -> storage.budgets().of(client.toString());
     }
 
     /** Joins the grid if the cluster state now assigns this store to a pool. */
-    public void follow(IdleBackoff backoff) {
-        grid.follow(() -> backoff.isCalm() ? CALM : BUSY);
+    public void updateGridMembership(IdleBackoff backoff) {
+        grid.follow(() -> backoff.isIdle() ? IDLE_POLL_INTERVAL : BUSY_POLL_INTERVAL);
     }
 
     /** Returns the local GC status plus the rebalancer's reasons not to sweep. */
-    public GcService.Local pinned(GcService.Local here) {
-        Set<String> pins = new TreeSet<>(here.pins());
+    public GcService.Local withPoolPins(GcService.Local local) {
+        Set<String> pins = new TreeSet<>(local.pins());
         pins.addAll(rebalancer.pins());
-        return new GcService.Local(here.settled(), here.role(), pins);
+        return new GcService.Local(local.settled(), local.role(), pins);
     }
 
     @Override
     @SuppressWarnings("ReferenceEquality") // hot path: called for every frame of a manifest walk
     public Optional<PoolResource> pool() {
-        ClusterState state = record.get();
-        List<PoolResource> all = PoolQueries.of(state);
-        Assignment known = seat;
-        if (known.all() != all) {
-            known = new Assignment(all, PoolQueries.ofStore(state, own));
-            seat = known;
+        ClusterState state = clusterState.get();
+        List<PoolResource> all = PoolQueries.all(state);
+        Assignment known = cachedAssignment;
+        if (known.allPools() != all) {
+            known = new Assignment(all, PoolQueries.ofStore(state, endpoint));
+            cachedAssignment = known;
         }
-        return known.own();
+        return known.ownPool();
     }
 
     @Override
@@ -186,12 +186,12 @@ public final class PoolMemberRunner
 
     @Override
     public long moveRate() {
-        StateQueries lookup = StateQueries.in(record.get());
+        StateQueries queries = StateQueries.of(clusterState.get());
         Optional<Endpoint> name = pool().map(PoolResource::storage);
-        return lookup.devices().stream()
+        return queries.devices().stream()
                 .filter(device ->
                         !device.storages().isEmpty()
-                                && lookup.at(device.storage(), site).equals(name))
+                                && queries.addressAt(device.storage(), site).equals(name))
                 .mapToLong(DeviceResource::moveRate)
                 .min()
                 .orElse(DeviceResource.MOVE_RATE);
@@ -200,10 +200,10 @@ public final class PoolMemberRunner
     @Override
     @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
     public Ended ended() {
-        ClusterState state = record.get();
+        ClusterState state = clusterState.get();
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long minute = TimeUnit.MICROSECONDS.toMinutes(now);
-        Over known = over;
+        Over known = cachedEnded;
         if (known.minute() != minute
                 || known.state() != state && !known.state().expiries().equals(state.expiries())) {
             Set<ChunkId> expired =
@@ -211,25 +211,30 @@ public final class PoolMemberRunner
                             .filter(expiry -> expiry.isAt(site))
                             .map(ExpiredPiece::header)
                             .collect(Collectors.toSet());
-            known = new Over(state, minute, new Ended(expired, StoreGcClients.ended(state, now)));
+            known =
+                    new Over(
+                            state,
+                            minute,
+                            new Ended(expired, StoreGcClients.endedJobPieces(state, now)));
         }
-        over = new Over(state, minute, known.ended());
+        cachedEnded = new Over(state, minute, known.ended());
         return known.ended();
     }
 
     @Override
     public Set<ChunkId> proven() {
-        return StoreRepairService.proven(record.get(), own, site).orElse(Set.of());
+        return StoreRepairService.protectedPieces(clusterState.get(), endpoint, site)
+                .orElse(Set.of());
     }
 
     @Override
     public Set<ChunkId> stored() {
-        return StoreRepairService.stored(record.get(), own, site);
+        return StoreRepairService.sitePieces(clusterState.get(), endpoint, site);
     }
 
     @Override
     public Set<ChunkId> spare() {
-        return record.get().expiries().stream()
+        return clusterState.get().expiries().stream()
                 .filter(expiry -> expiry.isAt(site) && !expiry.isEverywhere())
                 .map(ExpiredPiece::header)
                 .collect(Collectors.toSet());
@@ -237,37 +242,40 @@ public final class PoolMemberRunner
 
     @Override
     public boolean isRead() {
-        return record.get().isSeeded() && !booting.getAsBoolean();
+        return clusterState.get().isSeeded() && !booting.getAsBoolean();
     }
 
     @Override
     public PieceStatus wordOn(PieceHeader piece) {
-        return words.on(record.get(), piece);
+        return pieceStatusLookup.statusOf(clusterState.get(), piece);
     }
 
     @Override
     public boolean isRevoked(PieceHeader piece) {
-        return words.isRevoked(record.get(), piece);
+        return pieceStatusLookup.isRevoked(clusterState.get(), piece);
     }
 
     @Override
     public boolean isHeld(PieceHeader piece) {
-        return record.get().holdOn(piece.record().piece(), piece.record().client()).isPresent();
+        return clusterState
+                .get()
+                .holdOn(piece.record().piece(), piece.record().client())
+                .isPresent();
     }
 
     @Override
     public BrokenBackups backupsOf(Set<ChunkId> pieces) {
-        return PieceStatusLookup.backupsOf(record.get(), pieces, clock.instant());
+        return PieceStatusLookup.backupsOf(clusterState.get(), pieces, clock.instant());
     }
 
     @Override
     public Set<ChunkId> unendable() {
-        return words.unendable(record.get(), clock.instant());
+        return pieceStatusLookup.retainedRevokedPieces(clusterState.get(), clock.instant());
     }
 
     @Override
     public Map<ChunkId, UUID> givenUp() {
-        return words.givenUp(record.get());
+        return pieceStatusLookup.expiringRevokedPieces(clusterState.get());
     }
 
     @Override

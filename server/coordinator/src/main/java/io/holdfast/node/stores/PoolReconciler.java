@@ -37,29 +37,32 @@ public final class PoolReconciler {
     /** Queries the rebalancing status of a pool's members. */
     public interface Census {
         /** Returns the status of each reachable member, by node. Blocks. */
-        Map<String, PoolSyncStatus> ask(PoolResource pool) throws IOException;
+        Map<String, PoolSyncStatus> query(PoolResource pool) throws IOException;
     }
 
     /** Finds a pool's absent members. */
     public interface Absences {
         /** Returns the absences to record among the device's configured members. Blocks. */
-        List<AbsentMember> of(
-                StateQueries lookup,
+        List<AbsentMember> find(
+                StateQueries queries,
                 DeviceResource device,
                 PoolResource pool,
-                List<PoolMap.Member> named)
+                List<PoolMap.Member> configured)
                 throws IOException, InterruptedException;
     }
 
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final Absences absences;
     private final PoolMap.Placer placer;
     private final Census census;
 
     public PoolReconciler(
-            RaftClusterStateStore log, PoolMap.Placer placer, Census census, Absences absences) {
+            RaftClusterStateStore stateStore,
+            PoolMap.Placer placer,
+            Census census,
+            Absences absences) {
         this.absences = absences;
-        this.log = log;
+        this.stateStore = stateStore;
         this.placer = placer;
         this.census = census;
     }
@@ -68,13 +71,13 @@ public final class PoolReconciler {
      * Creates a reconciler that queries the members' grid, and places chunks with Ignite's affinity function (loaded on first
      * use).
      */
-    public static PoolReconciler byGrid(
-            RaftClusterStateStore log, NodeRpcClients peers, Absences absences) {
+    public static PoolReconciler usingGrid(
+            RaftClusterStateStore stateStore, NodeRpcClients rpcClients, Absences absences) {
         return new PoolReconciler(
-                log,
+                stateStore,
                 PoolReconciler::place,
                 // Any member can be queried, because no step is taken unless all respond.
-                pool -> peers.member(pool.goal().members().getFirst().endpoint()).census(),
+                pool -> rpcClients.poolMember(pool.goal().members().getFirst().endpoint()).census(),
                 absences);
     }
 
@@ -86,12 +89,12 @@ public final class PoolReconciler {
         }
     }
 
-    public void round() {
-        StateQueries lookup = StateQueries.in(log.state());
-        for (DeviceResource device : lookup.devices()) {
+    public void runOnce() {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        for (DeviceResource device : queries.devices()) {
             try {
-                for (var wished : PoolQueries.wished(lookup, device).entrySet()) {
-                    wish(lookup, device, wished.getKey(), wished.getValue());
+                for (var entry : PoolQueries.configuredMembers(queries, device).entrySet()) {
+                    updateGoal(queries, device, entry.getKey(), entry.getValue());
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -102,15 +105,15 @@ public final class PoolReconciler {
                 LOG.warn("The pool of device {} cannot change: {}", device.name(), e.getMessage());
             }
         }
-        ClusterState state = log.state();
-        for (PoolResource pool : PoolQueries.of(state)) {
+        ClusterState state = stateStore.state();
+        for (PoolResource pool : PoolQueries.all(state)) {
             try {
                 if (!pool.state().equals("steady")) {
-                    write(
+                    writeIfChanged(
                             state,
                             pool,
-                            PoolSyncStatus.next(pool, census.ask(pool)),
-                            PoolQueries.absent(state, pool));
+                            PoolSyncStatus.next(pool, census.query(pool)),
+                            PoolQueries.absentMembers(state, pool));
                 }
             } catch (IOException | ApiException e) {
                 LOG.info("The pool at {} continues later: {}", pool.storage(), e.getMessage());
@@ -118,32 +121,35 @@ public final class PoolReconciler {
         }
     }
 
-    private void wish(
-            StateQueries lookup, DeviceResource device, Endpoint name, List<PoolMap.Member> named)
+    private void updateGoal(
+            StateQueries queries,
+            DeviceResource device,
+            Endpoint name,
+            List<PoolMap.Member> configured)
             throws IOException, InterruptedException {
         PoolResource pool =
-                PoolQueries.at(lookup.state(), name)
+                PoolQueries.poolAt(queries.state(), name)
                         .orElseGet(() ->
                                 PoolResource.of(
                                         new PoolMap.Member(
-                                                NodeRpcClients.nodeAt(lookup.mbr(), name), name)));
-        List<AbsentMember> absent = absences.of(lookup, device, pool, named);
-        write(
-                lookup.state(),
+                                                NodeRpcClients.nodeAt(queries.mbr(), name), name)));
+        List<AbsentMember> absent = absences.find(queries, device, pool, configured);
+        writeIfChanged(
+                queries.state(),
                 pool,
-                pool.wish(PoolRebuildRules.goal(pool, named, absent), placer),
+                pool.wish(PoolRebuildRules.goal(pool, configured, absent), placer),
                 absent);
     }
 
     /** Stores a changed pool, provided that its resource still has the version in {@code state}. */
-    private void write(
+    private void writeIfChanged(
             ClusterState state, PoolResource before, PoolResource next, List<AbsentMember> absent) {
-        if (next.equals(before) && absent.equals(PoolQueries.absent(state, before))) {
+        if (next.equals(before) && absent.equals(PoolQueries.absentMembers(state, before))) {
             return;
         }
         Optional<VersionedResource> old =
                 state.resource(Resource.Type.POOL, next.storage().toString());
-        log.submit(
+        stateStore.submit(
                 new StateCommand.PutResource(
                         AbsentMember.addTo(
                                 next.toResource(

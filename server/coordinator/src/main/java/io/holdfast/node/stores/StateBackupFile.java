@@ -54,9 +54,9 @@ import javax.crypto.spec.SecretKeySpec;
 public record StateBackupFile(
         String node, Instant written, Epoch promise, String settings, LogTail tail) {
     private static final byte[] MAGIC = "HFR1".getBytes(StandardCharsets.US_ASCII);
-    private static final int HEAD_BYTES = 36;
+    private static final int HEADER_BYTES = 36;
     private static final int TAG_BYTES = 16;
-    private static final String BEFORE = FolderChunkStore.RECORD + ".before";
+    private static final String PREVIOUS_FILE_NAME = FolderChunkStore.RECORD + ".before";
 
     /** Serializes and encrypts this copy. */
     public byte[] seal(PrivateKey clusterKey, SecureRandom random) throws IOException {
@@ -72,10 +72,10 @@ public record StateBackupFile(
         out.writeUTF(settings);
         ByteString plain =
                 ByteString.copyFrom(fields.toByteArray()).concat(tail.materialize().toBytes());
-        byte[] salt = new byte[HEAD_BYTES - MAGIC.length];
+        byte[] salt = new byte[HEADER_BYTES - MAGIC.length];
         random.nextBytes(salt);
         ByteBuffer file =
-                ByteBuffer.allocate(HEAD_BYTES + plain.size() + TAG_BYTES).put(MAGIC).put(salt);
+                ByteBuffer.allocate(HEADER_BYTES + plain.size() + TAG_BYTES).put(MAGIC).put(salt);
         try {
             Cipher cipher = cipher(Cipher.ENCRYPT_MODE, clusterKey, file.array());
             for (ByteBuffer part : plain.asReadOnlyByteBufferList()) {
@@ -93,7 +93,7 @@ public record StateBackupFile(
      * @throws IOException if it is malformed, was modified, or belongs to another cluster
      */
     public static StateBackupFile open(byte[] file, PrivateKey clusterKey) throws IOException {
-        if (file.length < HEAD_BYTES + TAG_BYTES
+        if (file.length < HEADER_BYTES + TAG_BYTES
                 || !Arrays.equals(MAGIC, Arrays.copyOf(file, MAGIC.length))) {
             throw new IOException("it is damaged, or of a newer program");
         }
@@ -101,7 +101,7 @@ public record StateBackupFile(
         try {
             plain =
                     cipher(Cipher.DECRYPT_MODE, clusterKey, file)
-                            .doFinal(file, HEAD_BYTES, file.length - HEAD_BYTES);
+                            .doFinal(file, HEADER_BYTES, file.length - HEADER_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IOException("it is damaged, or of another cluster", e);
         }
@@ -133,7 +133,7 @@ public record StateBackupFile(
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(
                 mode,
-                new SecretKeySpec(mac.doFinal(Arrays.copyOf(file, HEAD_BYTES)), "AES"),
+                new SecretKeySpec(mac.doFinal(Arrays.copyOf(file, HEADER_BYTES)), "AES"),
                 new GCMParameterSpec(8 * TAG_BYTES, new byte[12]));
         return cipher;
     }
@@ -144,7 +144,7 @@ public record StateBackupFile(
      * @param onUnreadable receives a message for each file that cannot be read
      */
     public static Optional<StateBackupFile> read(
-            Path store, PrivateKey clusterKey, Consumer<String> unread) {
+            Path store, PrivateKey clusterKey, Consumer<String> onUnreadable) {
         for (Path file : files(store)) {
             try {
                 UnreadableFileExplainer.requireReadable(file);
@@ -155,7 +155,7 @@ public record StateBackupFile(
             } catch (NoSuchFileException e) {
                 // Never written, or being rotated right now.
             } catch (IOException e) {
-                unread.accept(
+                onUnreadable.accept(
                         "The saved cluster state " + file + " cannot be read: " + ErrorText.of(e));
             }
         }
@@ -164,7 +164,7 @@ public record StateBackupFile(
 
     /** Returns the paths of a store's copies, newest first. */
     static List<Path> files(Path store) {
-        return List.of(store.resolve(FolderChunkStore.RECORD), store.resolve(BEFORE));
+        return List.of(store.resolve(FolderChunkStore.RECORD), store.resolve(PREVIOUS_FILE_NAME));
     }
 
     /**
@@ -178,7 +178,7 @@ public record StateBackupFile(
         Path next = store.resolve(FolderChunkStore.RECORD + ".next");
         DurableFile.write(next, bytes);
         if (Files.exists(file)) {
-            Files.move(file, store.resolve(BEFORE), StandardCopyOption.ATOMIC_MOVE);
+            Files.move(file, store.resolve(PREVIOUS_FILE_NAME), StandardCopyOption.ATOMIC_MOVE);
         }
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         DurableFile.syncFolder(store);

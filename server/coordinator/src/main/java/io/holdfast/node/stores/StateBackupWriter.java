@@ -38,24 +38,24 @@ import org.slf4j.LoggerFactory;
  */
 public final class StateBackupWriter implements RaftHostEventListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateBackupWriter.class);
-    private static final Duration PAUSE = Duration.ofSeconds(1);
-    private static final Duration RETRY = Duration.ofSeconds(5);
-    private static final int BYTES_A_MILLI = 1_000;
+    private static final Duration MIN_WRITE_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+    private static final int MAX_BYTES_PER_MILLI = 1_000;
 
     private final String node;
-    private final Path store;
-    private final StoreKeysWriter keys;
-    private final PrivateKey key;
+    private final Path storeFolder;
+    private final StoreKeysWriter keysWriter;
+    private final PrivateKey clusterKey;
     private final String settings;
     private final StateSource source;
-    private final Supplier<Epoch> promise;
+    private final Supplier<Epoch> promisedEpoch;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
-    private final Semaphore changes = new Semaphore(1);
+    private final Semaphore changeSignal = new Semaphore(1);
     private final CountDownLatch closed = new CountDownLatch(1);
-    private Optional<Position> copied = Optional.empty();
-    private boolean looked;
-    private volatile @Nullable ClusterState newest;
+    private Optional<Position> storedPosition = Optional.empty();
+    private boolean storeChecked;
+    private volatile @Nullable ClusterState latestState;
     private volatile List<Fact> facts = List.of();
 
     /** Where the cluster state comes from. */
@@ -75,7 +75,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
             return new Position(tail.lineage(), tail.lastTerm(), tail.lastIndex());
         }
 
-        boolean has(Position other) {
+        boolean isAtLeast(Position other) {
             return lineage.equals(other.lineage)
                     && (term > other.term || term == other.term && index >= other.index);
         }
@@ -83,16 +83,19 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
 
     /** For a node with a store; nothing is written before {@link #start}. */
     public StateBackupWriter(
-            NodeConfig config, StateSource source, Supplier<Epoch> promise, InstantSource clock)
+            NodeConfig config,
+            StateSource source,
+            Supplier<Epoch> promisedEpoch,
+            InstantSource clock)
             throws IOException {
         this.node = config.node();
-        this.store = new NodeStoreBinding(config).folder();
-        this.keys = new StoreKeysWriter(store, config.mbr(), clock);
-        this.key = ClusterFolderLayout.readClusterKey(config.identity());
+        this.storeFolder = new NodeStoreBinding(config).folder();
+        this.keysWriter = new StoreKeysWriter(storeFolder, config.mbr(), clock);
+        this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
         this.settings =
                 NodeYamlEditor.settings(TextFiles.decode(Files.readAllBytes(config.file())));
         this.source = source;
-        this.promise = promise;
+        this.promisedEpoch = promisedEpoch;
         this.clock = clock;
     }
 
@@ -103,8 +106,8 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
 
     @Override
     public void applied(UUID lineage, long term, long index, ClusterState state) {
-        newest = state;
-        changes.release();
+        latestState = state;
+        changeSignal.release();
     }
 
     /** Returns the failure of the last write, if it failed. */
@@ -116,9 +119,9 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         try {
             Duration pause;
             do {
-                changes.acquire();
-                changes.drainPermits();
-                pause = copy();
+                changeSignal.acquire();
+                changeSignal.drainPermits();
+                pause = writeCopy();
             } while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -130,37 +133,41 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
      *
      * @return the pause before the next write
      */
-    synchronized Duration copy() {
+    synchronized Duration writeCopy() {
         if (closed.getCount() == 0) {
             return Duration.ZERO;
         }
         try {
             LogTail tail = source.tail();
             if (tail.key().isEmpty()) {
-                return PAUSE;
+                return MIN_WRITE_INTERVAL;
             }
             int bytes = 0;
-            if (inStore().filter(there -> there.has(Position.of(tail))).isEmpty()) {
+            if (loadStoredPosition()
+                    .filter(there -> there.isAtLeast(Position.of(tail)))
+                    .isEmpty()) {
                 bytes =
-                        new StateBackupFile(node, clock.instant(), promise.get(), settings, tail)
-                                .write(store, key, random);
-                copied = Optional.of(Position.of(tail));
+                        new StateBackupFile(
+                                        node, clock.instant(), promisedEpoch.get(), settings, tail)
+                                .write(storeFolder, clusterKey, random);
+                storedPosition = Optional.of(Position.of(tail));
             }
-            keys.update(Objects.requireNonNullElseGet(newest, tail::materialize));
+            keysWriter.update(Objects.requireNonNullElseGet(latestState, tail::materialize));
             facts = List.of();
-            return Duration.ofMillis(Math.max(PAUSE.toMillis(), bytes / BYTES_A_MILLI));
+            return Duration.ofMillis(
+                    Math.max(MIN_WRITE_INTERVAL.toMillis(), bytes / MAX_BYTES_PER_MILLI));
         } catch (SubmitException.Unavailable e) {
-            return PAUSE; // between lineages; the next one's entries trigger a write
+            return MIN_WRITE_INTERVAL; // between lineages; the next one's entries trigger a write
         } catch (IOException | RuntimeException e) {
             if (facts.isEmpty()) {
                 LOG.error(
                         "The saved cluster state in {} is not written; it is tried again: {}",
-                        store,
+                        storeFolder,
                         e.toString());
             }
             facts = List.of(new Fact.RecordNotCopied(node, ErrorText.of(e)));
-            changes.release();
-            return RETRY;
+            changeSignal.release();
+            return RETRY_DELAY;
         }
     }
 
@@ -168,26 +175,26 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
      * Returns the stored copy's position. If no copy is readable, renames them: they may be all that is left of another
      * cluster.
      */
-    private Optional<Position> inStore() throws IOException {
-        if (!looked) {
-            copied =
-                    StateBackupFile.read(store, key, LOG::warn)
+    private Optional<Position> loadStoredPosition() throws IOException {
+        if (!storeChecked) {
+            storedPosition =
+                    StateBackupFile.read(storeFolder, clusterKey, LOG::warn)
                             .map(copy -> Position.of(copy.tail()));
-            for (Path file : StateBackupFile.files(store)) {
-                if (copied.isEmpty() && Files.exists(file)) {
+            for (Path file : StateBackupFile.files(storeFolder)) {
+                if (storedPosition.isEmpty() && Files.exists(file)) {
                     Files.move(file, Path.of(file + ".unread-" + clock.millis()));
                 }
             }
-            looked = true;
+            storeChecked = true;
         }
-        return copied;
+        return storedPosition;
     }
 
     /** Writes a final copy if anything has changed, and stops. */
     @Override
     public synchronized void close() {
-        var _ = copy();
+        var _ = writeCopy();
         closed.countDown();
-        changes.release();
+        changeSignal.release();
     }
 }

@@ -48,20 +48,20 @@ import java.util.function.Function;
  * active leader.
  */
 public final class StorageFailoverManager {
-    private static final int BATCH = 4_096;
-    private static final UUID ASKING = new UUID(0, 0);
+    private static final int BATCH_SIZE = 4_096;
+    private static final UUID QUERY_JOB_ID = new UUID(0, 0);
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
 
-    public StorageFailoverManager(RaftClusterStateStore log, NodeRpcClients peers) {
-        this.log = log;
-        this.peers = peers;
+    public StorageFailoverManager(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
     }
 
     public List<StorageView> list() {
-        StateQueries lookup = StateQueries.in(log.state());
-        return lookup.devices().stream().map(d -> view(lookup, d, true)).toList();
+        StateQueries queries = StateQueries.of(stateStore.state());
+        return queries.devices().stream().map(d -> view(queries, d, true)).toList();
     }
 
     /** Whether a piece was lost with its storage. */
@@ -79,14 +79,14 @@ public final class StorageFailoverManager {
     // Failover
 
     public StorageView failover(Requests.StorageMove request) {
-        StateQueries lookup = StateQueries.in(log.state());
-        DeviceResource device = device(lookup, request.device());
-        Site active = lookup.state().epoch().site();
-        if (move(lookup, device).filter(FailedOverStorage::isActive).isPresent()) {
-            return view(lookup, device, false);
+        StateQueries queries = StateQueries.of(stateStore.state());
+        DeviceResource device = findDevice(queries, request.device());
+        Site active = queries.state().epoch().site();
+        if (failoverOf(queries, device).filter(FailedOverStorage::isActive).isPresent()) {
+            return view(queries, device, false);
         }
         Endpoint other =
-                lookup.at(device.storage(), active.peer())
+                queries.addressAt(device.storage(), active.peer())
                         .orElseThrow(() ->
                                 refused(
                                         "Storage "
@@ -94,7 +94,7 @@ public final class StorageFailoverManager {
                                                 + " has no counterpart at site "
                                                 + active.peer().word(),
                                         "Add a row with: holdfast replication add --help"));
-        StorageView before = view(lookup, device, false);
+        StorageView before = view(queries, device, false);
         if (before.other() == null || !before.other().reachable()) {
             throw refused(
                     "The store at " + other + " does not answer: nothing could be stored there",
@@ -105,14 +105,14 @@ public final class StorageFailoverManager {
                     "The store at " + before.home().endpoint() + " answers",
                     "Repeat with --force when you know that its disk is lost");
         }
-        log.submit(
+        stateStore.submit(
                 new StateCommand.StorageFailover(
                         device.storage(),
                         active.peer(),
-                        lostWith(lookup, device, other),
+                        lostJobs(queries, device, other),
                         operator(request),
                         Optional.ofNullable(request.reason()).orElse("")));
-        return view(StateQueries.in(log.state()), device, false);
+        return view(StateQueries.of(stateStore.state()), device, false);
     }
 
     /**
@@ -121,31 +121,32 @@ public final class StorageFailoverManager {
      *
      * @param locator returns where a piece was stored
      */
-    static Map<UUID, ChunkId> atStake(
+    static Map<UUID, ChunkId> piecesAtRisk(
             ClusterState state,
             DeviceResource device,
-            Function<ExpiredPiece, Optional<String>> located) {
-        Map<UUID, ChunkId> atStake = new LinkedHashMap<>();
+            Function<ExpiredPiece, Optional<String>> locator) {
+        Map<UUID, ChunkId> atRisk = new LinkedHashMap<>();
         state.unprotectedPieces().stream()
                 .filter(j -> isAt(j.row().orElseThrow().location(), device))
-                .forEach(j -> atStake.put(j.id(), j.pieceHeader().orElseThrow()));
+                .forEach(j -> atRisk.put(j.id(), j.pieceHeader().orElseThrow()));
         state.expiries().stream()
                 .filter(e -> e.keeper().equals(Optional.of(state.epoch().site())))
-                .filter(e -> located.apply(e).filter(at -> isAt(at, device)).isPresent())
-                .forEach(e -> e.job().ifPresent(id -> atStake.put(id, e.header())));
-        return atStake;
+                .filter(e -> locator.apply(e).filter(at -> isAt(at, device)).isPresent())
+                .forEach(e -> e.job().ifPresent(id -> atRisk.put(id, e.header())));
+        return atRisk;
     }
 
     /** Returns a lookup of where an expired piece was stored. Queries the catalogs if a job has been dropped. */
-    private Function<ExpiredPiece, Optional<String>> located(StateQueries lookup) {
-        ClusterState state = lookup.state();
+    private Function<ExpiredPiece, Optional<String>> pieceLocator(StateQueries queries) {
+        ClusterState state = queries.state();
         boolean forgotten =
                 state.expiries().stream()
                         .filter(e -> !e.isEverywhere())
                         .anyMatch(e -> e.job().flatMap(state::job).isEmpty());
         Map<UUID, String> locations = new HashMap<>();
         if (forgotten) {
-            rows(lookup).forEach(row -> locations.put(row.piece(), row.record().location()));
+            catalogRows(queries)
+                    .forEach(row -> locations.put(row.piece(), row.record().location()));
         }
         return e ->
                 e.job()
@@ -156,15 +157,17 @@ public final class StorageFailoverManager {
     }
 
     /** Returns the jobs of {@link #piecesAtRisk} whose pieces the other store lacks. */
-    private List<UUID> lostWith(StateQueries lookup, DeviceResource device, Endpoint other) {
-        return among(atStake(lookup.state(), device, located(lookup)), other, false);
+    private List<UUID> lostJobs(StateQueries queries, DeviceResource device, Endpoint other) {
+        return filterByPresence(
+                piecesAtRisk(queries.state(), device, pieceLocator(queries)), other, false);
     }
 
     /** Returns the jobs whose frames a store has or, if {@code present} is false, lacks. */
-    private List<UUID> among(Map<UUID, ChunkId> frames, Endpoint store, boolean has) {
-        Set<ChunkId> missing = missing(store, List.copyOf(frames.values()));
+    private List<UUID> filterByPresence(
+            Map<UUID, ChunkId> frames, Endpoint store, boolean present) {
+        Set<ChunkId> missing = missingFrames(store, List.copyOf(frames.values()));
         return frames.entrySet().stream()
-                .filter(e -> missing.contains(e.getValue()) != has)
+                .filter(e -> missing.contains(e.getValue()) != present)
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -172,25 +175,26 @@ public final class StorageFailoverManager {
     // Failback
 
     public StorageView failback(Requests.StorageMove request) {
-        StateQueries lookup = StateQueries.in(log.state());
-        DeviceResource device = device(lookup, request.device());
-        Optional<FailedOverStorage> move = move(lookup, device).filter(FailedOverStorage::isActive);
+        StateQueries queries = StateQueries.of(stateStore.state());
+        DeviceResource device = findDevice(queries, request.device());
+        Optional<FailedOverStorage> move =
+                failoverOf(queries, device).filter(FailedOverStorage::isActive);
         if (move.isEmpty()) {
-            return view(lookup, device, false);
+            return view(queries, device, false);
         }
-        StorageView now = view(lookup, device, true);
+        StorageView now = view(queries, device, true);
         if (!now.home().reachable()) {
             throw refused(
                     "The store at " + now.home().endpoint() + " does not answer",
                     "Give its node a working disk and start it again");
         }
         if (now.piecesMissing() != 0) {
-            requireAwaited(lookup, device, home(lookup, move));
+            requireAwaitedPieces(queries, device, homeSite(queries, move));
         }
-        Endpoint home = lookup.at(device.storage(), home(lookup, move)).orElseThrow();
-        PoolQueries.at(lookup.state(), home).ifPresent(this::requireShares);
+        Endpoint home = queries.addressAt(device.storage(), homeSite(queries, move)).orElseThrow();
+        PoolQueries.poolAt(queries.state(), home).ifPresent(this::requirePoolInSync);
         List<JobRecord> running =
-                lookup.state().openJobs().stream()
+                queries.state().openJobs().stream()
                         .filter(j ->
                                 j.job().pairs().stream()
                                         .anyMatch(p ->
@@ -205,35 +209,41 @@ public final class StorageFailoverManager {
                             .formatted(
                                     running.getFirst().id(),
                                     ApiViewFactory.clientName(
-                                            lookup.state(), running.getFirst().client()),
+                                            queries.state(), running.getFirst().client()),
                                     now.servedAt()),
                     "Wait until it has ended, or cancel it; see: holdfast jobs");
         }
-        log.submit(
+        stateStore.submit(
                 new StateCommand.StorageFailback(
-                        device.storage(), found(lookup, move.get(), home), operator(request)));
-        return view(StateQueries.in(log.state()), device, true);
+                        device.storage(),
+                        recoveredJobs(queries, move.get(), home),
+                        operator(request)));
+        return view(StateQueries.of(stateStore.state()), device, true);
     }
 
     /** Checked separately, because a member that has a PIECE frame may still lack its share of the chunks. */
-    private void requireShares(PoolResource pool) {
+    private void requirePoolInSync(PoolResource pool) {
         if (pool.members().size() == 1) {
             return;
         }
-        Map<String, PoolSyncStatus> heard;
+        Map<String, PoolSyncStatus> statuses;
         try {
-            heard =
+            statuses =
                     PoolResponses.of(
                                     pool.map().nodes(),
                                     PoolResponses.PROMPT,
                                     node ->
-                                            peers.member(pool.member(node).orElseThrow().endpoint())
+                                            rpcClients
+                                                    .poolMember(
+                                                            pool.member(node)
+                                                                    .orElseThrow()
+                                                                    .endpoint())
                                                     .standing())
                             .given();
         } catch (RemoteException e) {
             throw unavailable("The pool at " + pool.storage(), e);
         }
-        List<String> doubts = PoolSyncStatus.doubts(pool, heard);
+        List<String> doubts = PoolSyncStatus.doubts(pool, statuses);
         if (!doubts.isEmpty()) {
             throw refused(
                     "Failback waits for " + String.join("; ", doubts),
@@ -242,18 +252,19 @@ public final class StorageFailoverManager {
     }
 
     /** Returns the jobs recorded as lost whose pieces the store has after all. */
-    private List<UUID> found(StateQueries lookup, FailedOverStorage move, Endpoint home) {
-        return among(frames(lookup.state(), move.lost()), home, true);
+    private List<UUID> recoveredJobs(StateQueries queries, FailedOverStorage move, Endpoint home) {
+        return filterByPresence(headersByJob(queries.state(), move.lost()), home, true);
     }
 
-    private void requireAwaited(StateQueries lookup, DeviceResource device, Site home) {
-        Endpoint store = lookup.at(device.storage(), home).orElseThrow();
-        List<CatalogRow> wanted = wanted(lookup, device, home);
-        Set<ChunkId> missing = missing(store, headers(wanted));
+    private void requireAwaitedPieces(StateQueries queries, DeviceResource device, Site home) {
+        Endpoint store = queries.addressAt(device.storage(), home).orElseThrow();
+        List<CatalogRow> expected = expectedRows(queries, device, home);
+        Set<ChunkId> missing = missingFrames(store, headers(expected));
         if (home == Site.DR) {
-            remember(wanted.stream().filter(row -> missing.contains(row.header())).toList());
+            restoreDroppedJobs(
+                    expected.stream().filter(row -> missing.contains(row.header())).toList());
         }
-        Optional<String> lacks = lacks(log.state(), wanted, missing, home);
+        Optional<String> lacks = describeBlockers(stateStore.state(), expected, missing, home);
         if (lacks.isPresent()) {
             throw refused(
                     "The store at " + store + " lacks " + lacks.get(),
@@ -263,29 +274,31 @@ public final class StorageFailoverManager {
     }
 
     /** Dropped jobs count as protected, so this restores, as unprotected, the jobs of a revoked client's pieces that DR lacks. */
-    private void remember(List<CatalogRow> notAtDr) {
-        ClusterState state = log.state();
+    private void restoreDroppedJobs(List<CatalogRow> notAtDr) {
+        ClusterState state = stateStore.state();
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         notAtDr.stream()
                 .filter(row -> awaited.isLeftElsewhere(row.record(), Site.DR))
                 .filter(row ->
                         state.expiry(row.piece()).isEmpty()
-                                && jobOf(row).flatMap(log.state()::job).isEmpty())
+                                && jobOf(row).flatMap(stateStore.state()::job).isEmpty())
                 .flatMap(row ->
                         CatalogRowBuilder.jobOf(
                                 state,
                                 row,
                                 "Stored at site local while the store of DR was lost; its report is forgotten.")
                                 .stream())
-                .forEach(job -> log.submit(new StateCommand.PieceRecovered(job, log.lineage())));
+                .forEach(job ->
+                        stateStore.submit(
+                                new StateCommand.PieceRecovered(job, stateStore.lineage())));
     }
 
     /** Describes the missing pieces that block a failback; empty if there are none. */
-    static Optional<String> lacks(
-            ClusterState state, List<CatalogRow> wanted, Set<ChunkId> missing, Site home) {
+    static Optional<String> describeBlockers(
+            ClusterState state, List<CatalogRow> expected, Set<ChunkId> missing, Site home) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         List<CatalogRecord> rows =
-                wanted.stream()
+                expected.stream()
                         .filter(row -> missing.contains(row.header()))
                         .map(CatalogRow::record)
                         .filter(row -> awaited.includes(row, home))
@@ -295,7 +308,7 @@ public final class StorageFailoverManager {
                 : Optional.of(
                         rows.size()
                                 + " of "
-                                + wanted.size()
+                                + expected.size()
                                 + " backups: "
                                 + ReplicationWaitRules.whose(rows));
     }
@@ -305,7 +318,7 @@ public final class StorageFailoverManager {
     }
 
     /** Returns the PIECE frame of each job, including dropped jobs whose expiry is still recorded. */
-    static Map<UUID, ChunkId> frames(ClusterState state, List<UUID> jobs) {
+    static Map<UUID, ChunkId> headersByJob(ClusterState state, List<UUID> jobs) {
         Map<UUID, ChunkId> frames = new LinkedHashMap<>();
         Set<UUID> wanted = new HashSet<>(jobs);
         state.expiries()
@@ -322,39 +335,42 @@ public final class StorageFailoverManager {
 
     // Status
 
-    private StorageView view(StateQueries lookup, DeviceResource device, boolean count) {
-        Optional<FailedOverStorage> move = move(lookup, device);
-        Optional<FailedOverStorage> away = move.filter(FailedOverStorage::isActive);
-        Site home = home(lookup, away);
-        Optional<Endpoint> there = lookup.at(device.storage(), home);
+    private StorageView view(StateQueries queries, DeviceResource device, boolean countPieces) {
+        Optional<FailedOverStorage> move = failoverOf(queries, device);
+        Optional<FailedOverStorage> failover = move.filter(FailedOverStorage::isActive);
+        Site home = homeSite(queries, failover);
+        Optional<Endpoint> there = queries.addressAt(device.storage(), home);
         StorageView.Store homeStore =
-                there.map(e -> store(home, e))
+                there.map(e -> storeView(home, e))
                         .orElseGet(() ->
                                 new StorageView.Store(home.word(), "no mapping", false, -1, -1));
-        List<ChunkId> wanted = count ? headers(wanted(lookup, device, home)) : List.of();
+        List<ChunkId> expected =
+                countPieces ? headers(expectedRows(queries, device, home)) : List.of();
         return new StorageView(
                 device.name(),
                 device.storage().toString(),
                 homeStore,
-                lookup.at(device.storage(), home.peer())
-                        .map(e -> store(home.peer(), e))
+                queries.addressAt(device.storage(), home.peer())
+                        .map(e -> storeView(home.peer(), e))
                         .orElse(null),
-                away.map(FailedOverStorage::servedAt).orElse(home).word(),
-                away.map(m -> Moment.of(m.sinceMicros())).orElse(null),
-                away.map(FailedOverStorage::reason).orElse(null),
-                wanted.size(),
-                count && homeStore.reachable() ? missing(there.orElseThrow(), wanted).size() : -1,
+                failover.map(FailedOverStorage::servedAt).orElse(home).word(),
+                failover.map(m -> Moment.of(m.sinceMicros())).orElse(null),
+                failover.map(FailedOverStorage::reason).orElse(null),
+                expected.size(),
+                countPieces && homeStore.reachable()
+                        ? missingFrames(there.orElseThrow(), expected).size()
+                        : -1,
                 move.map(FailedOverStorage::lost).orElse(List.of()));
     }
 
     /** The site whose store was lost; without a loss, the active one. */
-    private static Site home(StateQueries lookup, Optional<FailedOverStorage> away) {
-        return away.map(m -> m.servedAt().peer()).orElse(lookup.state().epoch().site());
+    private static Site homeSite(StateQueries queries, Optional<FailedOverStorage> failover) {
+        return failover.map(m -> m.servedAt().peer()).orElse(queries.state().epoch().site());
     }
 
-    private StorageView.Store store(Site site, Endpoint endpoint) {
+    private StorageView.Store storeView(Site site, Endpoint endpoint) {
         try {
-            StoreStatus s = peers.storage(endpoint).status();
+            StoreStatus s = rpcClients.storage(endpoint).status();
             return new StorageView.Store(
                     site.word(), endpoint.toString(), true, s.frames(), s.frameBytes());
         } catch (RemoteException e) {
@@ -363,26 +379,27 @@ public final class StorageFailoverManager {
     }
 
     /** Returns the pieces that a storage should have: those catalogued there that are neither lost nor expired at its site. */
-    private List<CatalogRow> wanted(StateQueries lookup, DeviceResource device, Site home) {
-        Set<UUID> lost = lookup.state().lostPieces();
-        return rows(lookup).stream()
+    private List<CatalogRow> expectedRows(StateQueries queries, DeviceResource device, Site home) {
+        Set<UUID> lost = queries.state().lostPieces();
+        return catalogRows(queries).stream()
                 .filter(row -> isAt(row.record().location(), device))
                 .filter(row -> jobOf(row).filter(lost::contains).isEmpty())
                 .filter(row ->
-                        lookup.state().expiry(row.piece()).filter(e -> e.isAt(home)).isEmpty())
+                        queries.state().expiry(row.piece()).filter(e -> e.isAt(home)).isEmpty())
                 .toList();
     }
 
     /** Returns the active catalogs' rows that have no tombstone. */
-    private List<CatalogRow> rows(StateQueries lookup) {
-        return CatalogResponses.pieces(peers, lookup).whole().stream()
+    private List<CatalogRow> catalogRows(StateQueries queries) {
+        return CatalogResponses.pieces(rpcClients, queries).requireAll().stream()
                 .filter(p -> p.forgotten().isEmpty())
                 .map(CatalogPiece::row)
                 .toList();
     }
 
     private static Optional<UUID> jobOf(CatalogRow row) {
-        return Optional.ofNullable(row.record().optional().get("job")).flatMap(StateQueries::uuid);
+        return Optional.ofNullable(row.record().optional().get("job"))
+                .flatMap(StateQueries::parseUuid);
     }
 
     private static boolean isAt(String location, DeviceResource device) {
@@ -390,17 +407,18 @@ public final class StorageFailoverManager {
     }
 
     /** Returns the frames among {@code ids} that a store does not hold durably. */
-    private Set<ChunkId> missing(Endpoint endpoint, List<ChunkId> ids) {
+    private Set<ChunkId> missingFrames(Endpoint endpoint, List<ChunkId> ids) {
         Set<ChunkId> missing = new HashSet<>();
         if (ids.isEmpty()) {
             return missing;
         }
         try {
-            StorageTarget storage = peers.storage(endpoint);
-            StorageSession session = storage.replicate(ASKING);
+            StorageTarget storage = rpcClients.storage(endpoint);
+            StorageSession session = storage.replicate(QUERY_JOB_ID);
             try {
-                for (int from = 0; from < ids.size(); from += BATCH) {
-                    List<ChunkId> batch = ids.subList(from, Math.min(ids.size(), from + BATCH));
+                for (int from = 0; from < ids.size(); from += BATCH_SIZE) {
+                    List<ChunkId> batch =
+                            ids.subList(from, Math.min(ids.size(), from + BATCH_SIZE));
                     BitSet answer = storage.missing(session, batch);
                     answer.stream().forEach(i -> missing.add(batch.get(i)));
                 }
@@ -413,23 +431,24 @@ public final class StorageFailoverManager {
         }
     }
 
-    private static Optional<FailedOverStorage> move(StateQueries lookup, DeviceResource device) {
-        return lookup.state().storageMoves().stream()
+    private static Optional<FailedOverStorage> failoverOf(
+            StateQueries queries, DeviceResource device) {
+        return queries.state().storageMoves().stream()
                 .filter(m -> m.storage().equals(device.storage()))
                 .findFirst();
     }
 
-    private static DeviceResource device(StateQueries lookup, String named) {
-        return lookup.devices().stream()
+    private static DeviceResource findDevice(StateQueries queries, String nameOrAddress) {
+        return queries.devices().stream()
                 .filter(d ->
-                        d.name().equals(named)
-                                || d.ip().equals(named)
-                                || d.storage().toString().equals(named))
+                        d.name().equals(nameOrAddress)
+                                || d.ip().equals(nameOrAddress)
+                                || d.storage().toString().equals(nameOrAddress))
                 .findFirst()
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
-                                "There is no storage '" + named + "'",
+                                "There is no storage '" + nameOrAddress + "'",
                                 "See the storages with: holdfast storage list"));
     }
 
@@ -437,20 +456,20 @@ public final class StorageFailoverManager {
         return Optional.ofNullable(request.operator()).orElse("operator");
     }
 
-    private ApiException refused(String what, String next) {
+    private ApiException refused(String reason, String advice) {
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Refused: " + what,
-                next,
-                log.state().epoch().toString(),
+                "Refused: " + reason,
+                advice,
+                stateStore.state().epoch().toString(),
                 null,
                 null);
     }
 
-    private static ApiException unavailable(String who, RemoteException e) {
+    private static ApiException unavailable(String subject, RemoteException e) {
         return new ApiException(
                 ApiException.Kind.UNAVAILABLE,
-                who + " did not answer: " + e.getMessage(),
+                subject + " did not answer: " + e.getMessage(),
                 "Try again; see: holdfast status");
     }
 }

@@ -63,28 +63,31 @@ public final class StoreGcClients {
     public static final Duration MAX_SKEW = Duration.ofMinutes(5);
 
     /** How long sessions may outlive their job. Normally the agent closes them before it reports. */
-    private static final Duration LINGERING = Duration.ofMinutes(10);
+    private static final Duration SESSION_GRACE = Duration.ofMinutes(10);
 
     /** This long after a job's end, the pieces that it did not report count as garbage. */
-    private static final Duration LEFT_BEHIND = Duration.ofHours(1);
+    private static final Duration LEFTOVER_GRACE = Duration.ofHours(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreGcClients.class);
-    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
     /** The limit per GC run. A store gives one reason for each thing that blocks it. */
     private static final int MAX_REASONS = 20;
 
-    private final String self;
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
+    private final String nodeId;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
     private final InstantSource clock;
-    private final UnknownJobs strangers = new UnknownJobs();
+    private final UnknownJobs unknownJobs = new UnknownJobs();
 
     public StoreGcClients(
-            String self, RaftClusterStateStore log, NodeRpcClients peers, InstantSource clock) {
-        this.self = self;
-        this.log = log;
-        this.peers = peers;
+            String nodeId,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            InstantSource clock) {
+        this.nodeId = nodeId;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
         this.clock = clock;
     }
 
@@ -96,16 +99,16 @@ public final class StoreGcClients {
     public record Store(DeviceResource device, Site site, Endpoint endpoint, Endpoint name) {
 
         /** Returns the address under which, together with its site, this store's GC runs are recorded. */
-        public Endpoint recorded() {
+        public Endpoint recordedAddress() {
             return endpoint.equals(name) ? device.storage() : endpoint;
         }
     }
 
     /** Returns which queried pieces all stores of a storage address hold completely; none if any store is unreachable. */
-    public static BitSet proven(List<Response> seen, Endpoint name) {
-        return seen.stream()
+    public static BitSet completeAtAll(List<Response> responses, Endpoint name) {
+        return responses.stream()
                 .filter(one -> one.store().name().equals(name))
-                .map(one -> one.reachable() ? one.proven() : new BitSet())
+                .map(one -> one.reachable() ? one.completePieces() : new BitSet())
                 .reduce((all, one) -> {
                     all.and(one);
                     return all;
@@ -127,13 +130,13 @@ public final class StoreGcClients {
         }
 
         /** Returns which of the queried pieces the store has. */
-        public BitSet held() {
+        public BitSet heldPieces() {
             return WireCodec.bits(status.orElseThrow().getHeld());
         }
 
         /** Returns which of the queried pieces the store has completely; none while it knows of damage. */
-        public BitSet proven() {
-            BitSet proven = status.orElseThrow().getSound() ? held() : new BitSet();
+        public BitSet completePieces() {
+            BitSet proven = status.orElseThrow().getSound() ? heldPieces() : new BitSet();
             proven.andNot(WireCodec.bits(status.orElseThrow().getInPart()));
             return proven;
         }
@@ -144,13 +147,13 @@ public final class StoreGcClients {
     }
 
     /** Returns the distinct stores of all devices at both sites. */
-    public static List<Store> stores(StateQueries lookup) {
+    public static List<Store> stores(StateQueries queries) {
         List<Store> stores = new ArrayList<>();
-        for (DeviceResource device : lookup.devices()) {
+        for (DeviceResource device : queries.devices()) {
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
-                lookup.at(device.storage(), site).stream()
+                queries.addressAt(device.storage(), site).stream()
                         .flatMap(name ->
-                                PoolQueries.stores(lookup.state(), name).stream()
+                                PoolQueries.stores(queries.state(), name).stream()
                                         .map(e -> new Store(device, site, e, name)))
                         .filter(s ->
                                 stores.stream().noneMatch(o -> o.endpoint().equals(s.endpoint())))
@@ -161,24 +164,25 @@ public final class StoreGcClients {
     }
 
     /** Queries the stores in parallel. {@code ids} are the PIECE frames to look for. */
-    public List<Response> look(List<Store> stores, List<ChunkId> ids) throws InterruptedException {
-        List<Response> seen = new ArrayList<>();
+    public List<Response> queryStatus(List<Store> stores, List<ChunkId> ids)
+            throws InterruptedException {
+        List<Response> responses = new ArrayList<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<Response>> answers = new ArrayList<>();
-            stores.forEach(store -> answers.add(threads.submit(() -> look(store, ids))));
+            stores.forEach(store -> answers.add(threads.submit(() -> queryStatus(store, ids))));
             for (Future<Response> answer : answers) {
-                seen.add(answer.get());
+                responses.add(answer.get());
             }
         } catch (ExecutionException e) {
             throw new IllegalStateException("asking the collectors failed", e);
         }
-        return seen;
+        return responses;
     }
 
-    private Response look(Store store, List<ChunkId> ids) {
+    private Response queryStatus(Store store, List<ChunkId> ids) {
         long asked = nowMicros();
         try {
-            CollectorStatusReply status = peers.collector(store.endpoint()).status(ids);
+            CollectorStatusReply status = rpcClients.gcClient(store.endpoint()).status(ids);
             long answered = nowMicros();
             // The store read its clock at some time between request and response.
             long there = status.getStoreMicros();
@@ -190,17 +194,17 @@ public final class StoreGcClients {
     }
 
     /** Returns the largest clock difference; empty if any store outside an abandoned site is unreachable. */
-    public static OptionalLong skewMillis(List<Response> seen, Optional<Site> abandoned) {
+    public static OptionalLong skewMillis(List<Response> responses, Optional<Site> abandoned) {
         boolean known =
-                seen.stream()
+                responses.stream()
                         .filter(s -> !abandoned.equals(Optional.of(s.store().site())))
                         .allMatch(Response::reachable);
-        return known && !seen.isEmpty()
-                ? seen.stream().mapToLong(Response::skewMillis).max()
+        return known && !responses.isEmpty()
+                ? responses.stream().mapToLong(Response::skewMillis).max()
                 : OptionalLong.empty();
     }
 
-    public GcOrder order(long skewMillis) {
+    public GcOrder newOrder(long skewMillis) {
         return GcOrder.newBuilder()
                 .setLeaderMicros(nowMicros())
                 .setPeersSkewMillis(skewMillis)
@@ -212,7 +216,7 @@ public final class StoreGcClients {
      * committed is garbage. A job without a piece may have reported a partial one, which expires by itself, or at once if its
      * client is revoked. Omits jobs for which reconciliation found two pieces, since an operator must inspect those.
      */
-    public static EndedJobPieces ended(ClusterState state, long nowMicros) {
+    public static EndedJobPieces endedJobPieces(ClusterState state, long nowMicros) {
         Set<UUID> disputed =
                 state.reports().stream()
                         .flatMap(report -> report.jobs().stream())
@@ -222,7 +226,7 @@ public final class StoreGcClients {
         List<JobRecord> over =
                 state.jobs().stream()
                         .filter(job -> job.isBackup() && !disputed.contains(job.id()))
-                        .filter(job -> isOver(job, nowMicros, LEFT_BEHIND))
+                        .filter(job -> hasEndedFor(job, nowMicros, LEFTOVER_GRACE))
                         .toList();
         return new EndedJobPieces(
                 over.stream()
@@ -235,9 +239,9 @@ public final class StoreGcClients {
                 new ReplicationWaitRules(state).revokedUntil());
     }
 
-    private static boolean isOver(JobRecord job, long nowMicros, Duration since) {
+    private static boolean hasEndedFor(JobRecord job, long nowMicros, Duration grace) {
         return job.state() != JobState.OPEN
-                && nowMicros - job.endedMicros() > since.toMillis() * 1_000;
+                && nowMicros - job.endedMicros() > grace.toMillis() * 1_000;
     }
 
     /**
@@ -247,40 +251,43 @@ public final class StoreGcClients {
     public static final class UnknownJobs {
         private record At(Endpoint store, UUID job) {}
 
-        private final Map<At, Long> since = new HashMap<>();
+        private final Map<At, Long> firstSeenMicros = new HashMap<>();
 
         /** Returns the jobs with sessions at a store that ended more than {@link #SESSION_GRACE} ago. */
-        public synchronized List<UUID> over(
+        public synchronized List<UUID> staleJobs(
                 ClusterState state, Endpoint store, Collection<UUID> jobs, long nowMicros) {
-            since.keySet().removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
+            firstSeenMicros
+                    .keySet()
+                    .removeIf(at -> at.store().equals(store) && !jobs.contains(at.job()));
             return jobs.stream()
                     .filter(id ->
                             state.job(id)
-                                    .map(job -> isOver(job, nowMicros, LINGERING))
+                                    .map(job -> hasEndedFor(job, nowMicros, SESSION_GRACE))
                                     .orElseGet(() ->
                                             nowMicros
-                                                            - since.computeIfAbsent(
+                                                            - firstSeenMicros.computeIfAbsent(
                                                                     new At(store, id),
                                                                     _ -> nowMicros)
-                                                    > LINGERING.toMillis() * 1_000))
+                                                    > SESSION_GRACE.toMillis() * 1_000))
                     .toList();
         }
     }
 
     /** Ends the sessions that have outlived their jobs by {@link #SESSION_GRACE}, or they would block deletion forever. */
-    public void endSessions(StateQueries lookup, Response seen) {
+    public void endStaleSessions(StateQueries queries, Response response) {
         List<UUID> over =
-                strangers.over(
-                        lookup.state(),
-                        seen.store().endpoint(),
-                        WireCodec.uuids(seen.status().orElseThrow().getJobs(), GcService.MAX_IDS),
+                unknownJobs.staleJobs(
+                        queries.state(),
+                        response.store().endpoint(),
+                        WireCodec.uuids(
+                                response.status().orElseThrow().getJobs(), GcService.MAX_IDS),
                         nowMicros());
         if (over.isEmpty()) {
             return;
         }
-        LOG.info("{} sessions at {} outlived their jobs {}", over.size(), seen.store(), over);
+        LOG.info("{} sessions at {} outlived their jobs {}", over.size(), response.store(), over);
         try {
-            peers.collector(seen.store().endpoint()).endJobs(over);
+            rpcClients.gcClient(response.store().endpoint()).endJobs(over);
         } catch (RemoteException e) {
             LOG.info("Could not end the stale sessions: {}", e.getMessage());
         }
@@ -295,35 +302,35 @@ public final class StoreGcClients {
      */
     public List<Store> mark(List<Store> stores, long skewMillis, Collection<ChunkId> expired)
             throws InterruptedException {
-        EndedJobPieces ended = ended(log.state(), nowMicros());
-        return work(
+        EndedJobPieces ended = endedJobPieces(stateStore.state(), nowMicros());
+        return runOnStores(
                 stores,
                 GcRun.Work.MARK,
-                task -> task.setMark(GcClient.markOrder(order(skewMillis), expired, ended)),
-                (client, run) -> client.mark(run, order(skewMillis), expired, ended));
+                task -> task.setMark(GcClient.markOrder(newOrder(skewMillis), expired, ended)),
+                (client, run) -> client.mark(run, newOrder(skewMillis), expired, ended));
     }
 
     /** Runs a sweep on the stores of one storage address, and waits. */
     public void sweep(List<Store> stores, long skewMillis, GcStanding standing)
             throws InterruptedException {
         var _ =
-                work(
+                runOnStores(
                         stores,
                         GcRun.Work.SWEEP,
                         task ->
                                 task.setSweep(
                                         SweepRequest.newBuilder()
-                                                .setOrder(order(skewMillis))
+                                                .setOrder(newOrder(skewMillis))
                                                 .setStanding(standing)),
-                        (client, run) -> client.sweep(run, order(skewMillis), standing));
+                        (client, run) -> client.sweep(run, newOrder(skewMillis), standing));
     }
 
     private interface Order {
-        Optional<GcClient.Work> give(GcClient client, UUID run) throws RemoteException;
+        Optional<GcClient.Work> send(GcClient client, UUID run) throws RemoteException;
     }
 
     /** Gives an order as a task of the stores' grid, and directly to those that the grid does not reach. */
-    private List<Store> work(
+    private List<Store> runOnStores(
             List<Store> stores,
             GcRun.Work work,
             UnaryOperator<PoolTaskRequest.Builder> asTask,
@@ -332,12 +339,15 @@ public final class StoreGcClients {
         Map<Endpoint, UUID> runs = new HashMap<>();
         for (Store store : stores) {
             UUID run = UUID.randomUUID();
-            log.submit(
-                    new StateCommand.GcBegin(run, store.recorded(), store.site(), work, self), run);
+            stateStore.submit(
+                    new StateCommand.GcBegin(
+                            run, store.recordedAddress(), store.site(), work, nodeId),
+                    run);
             runs.put(store.endpoint(), run);
         }
         PoolTaskClient task =
-                peers.poolTask(runs.keySet())
+                rpcClients
+                        .poolTask(runs.keySet())
                         .begin(UUID.randomUUID(), asTask.apply(PoolTaskRequest.newBuilder()), runs);
         List<Callable<GcClient.Work>> jobs = new ArrayList<>();
         for (Store store : stores) {
@@ -359,8 +369,8 @@ public final class StoreGcClients {
             List<Future<GcClient.Work>> ends = threads.invokeAll(jobs);
             for (int i = 0; i < stores.size(); i++) {
                 Store store = stores.get(i);
-                GcClient.Work end = brief(ends.get(i).get());
-                record(store, work, Objects.requireNonNull(runs.get(store.endpoint())), end);
+                GcClient.Work end = truncate(ends.get(i).get());
+                recordOutcome(store, work, Objects.requireNonNull(runs.get(store.endpoint())), end);
                 if (end.outcome().equals("DONE")) {
                     done.add(store);
                 }
@@ -373,8 +383,8 @@ public final class StoreGcClients {
         return done;
     }
 
-    private void record(Store store, GcRun.Work work, UUID run, GcClient.Work done) {
-        log.submit(
+    private void recordOutcome(Store store, GcRun.Work work, UUID run, GcClient.Work done) {
+        stateStore.submit(
                 new StateCommand.GcEnd(
                         run, done.outcome(), done.reasons(), done.frames(), done.bytes()));
         LOG.info(
@@ -388,50 +398,52 @@ public final class StoreGcClients {
     }
 
     /** Truncates a result for the cluster state, so that a compromised storage cannot fill every node's log, disk and memory. */
-    static GcClient.Work brief(GcClient.Work said) {
+    static GcClient.Work truncate(GcClient.Work result) {
         return new GcClient.Work(
-                said.run(),
-                AgentReportTruncator.line(said.outcome()),
+                result.run(),
+                AgentReportTruncator.truncateLine(result.outcome()),
                 // A single reason may end in a command with many ids.
-                said.reasons().size() == 1
+                result.reasons().size() == 1
                         ? List.of(
-                                LogSanitizer.of(said.reasons().getFirst(), BrokenBackups.MAX_CHARS))
-                        : said.reasons().stream()
+                                LogSanitizer.of(
+                                        result.reasons().getFirst(), BrokenBackups.MAX_CHARS))
+                        : result.reasons().stream()
                                 .limit(MAX_REASONS)
-                                .map(AgentReportTruncator::line)
+                                .map(AgentReportTruncator::truncateLine)
                                 .toList(),
-                AgentReportTruncator.count(said.frames()),
-                AgentReportTruncator.count(said.bytes()));
+                AgentReportTruncator.clampCount(result.frames()),
+                AgentReportTruncator.clampCount(result.bytes()));
     }
 
     private GcClient.Work await(Store store, UUID run, Order order) throws InterruptedException {
-        GcClient client = peers.collector(store.endpoint());
+        GcClient client = rpcClients.gcClient(store.endpoint());
         try {
-            Optional<GcClient.Work> done = order.give(client, run);
+            Optional<GcClient.Work> done = order.send(client, run);
             while (done.isEmpty()) {
-                Thread.sleep(POLL);
+                Thread.sleep(POLL_INTERVAL);
                 CollectorStatusReply status = client.status(List.of());
                 done = GcClient.last(status).filter(w -> w.run().equals(run));
                 if (done.isEmpty() && !status.getWorking().equals(WireCodec.bytes(run))) {
-                    return ended(run, "UNKNOWN", "the storage was started again meanwhile");
+                    return unsuccessfulRun(
+                            run, "UNKNOWN", "the storage was started again meanwhile");
                 }
             }
             return done.get();
         } catch (RemoteException e) {
             return switch (e) {
                 case RemoteException.Refused refused -> {
-                    log.refusedBy("storage " + store.endpoint(), refused);
-                    yield ended(run, "REFUSED", String.valueOf(e.getMessage()));
+                    stateStore.onRefusal("storage " + store.endpoint(), refused);
+                    yield unsuccessfulRun(run, "REFUSED", String.valueOf(e.getMessage()));
                 }
                 case RemoteException.Unavailable _ ->
-                        ended(run, "FAILED", String.valueOf(e.getMessage()));
+                        unsuccessfulRun(run, "FAILED", String.valueOf(e.getMessage()));
                 case RemoteException.Unknown _ ->
-                        ended(run, "UNKNOWN", String.valueOf(e.getMessage()));
+                        unsuccessfulRun(run, "UNKNOWN", String.valueOf(e.getMessage()));
             };
         }
     }
 
-    private static GcClient.Work ended(UUID run, String outcome, String why) {
-        return new GcClient.Work(run, outcome, List.of(why), 0, 0);
+    private static GcClient.Work unsuccessfulRun(UUID run, String outcome, String reason) {
+        return new GcClient.Work(run, outcome, List.of(reason), 0, 0);
     }
 }

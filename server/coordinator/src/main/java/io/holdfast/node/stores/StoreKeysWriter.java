@@ -23,14 +23,14 @@ import org.slf4j.LoggerFactory;
 final class StoreKeysWriter {
     private static final Logger LOG = LoggerFactory.getLogger(StoreKeysWriter.class);
 
-    private final Path store;
+    private final Path storeFolder;
     private final Path mbrFile;
     private final InstantSource clock;
-    private @Nullable StoreKeysFile written;
+    private @Nullable StoreKeysFile lastWritten;
     private List<Resource> writtenDomains = List.of();
 
-    StoreKeysWriter(Path store, Path mbrFile, InstantSource clock) {
-        this.store = store;
+    StoreKeysWriter(Path storeFolder, Path mbrFile, InstantSource clock) {
+        this.storeFolder = storeFolder;
         this.mbrFile = mbrFile;
         this.clock = clock;
     }
@@ -40,14 +40,14 @@ final class StoreKeysWriter {
         String mbr = TextFiles.decode(Files.readAllBytes(mbrFile));
         List<Resource> domains =
                 state.resources(Resource.Type.DOMAIN_KEY).stream().map(r -> r.resource()).toList();
-        StoreKeysFile before = written;
+        StoreKeysFile before = lastWritten;
         if (before != null && before.mbr().equals(mbr) && writtenDomains.equals(domains)) {
             return;
         }
         UUID cluster = MbrFormat.parseUnverified(mbr).cluster();
         Optional<StoreKeysFile> known =
                 Optional.ofNullable(before)
-                        .or(() -> StoreKeysFile.read(store, LOG::warn))
+                        .or(() -> StoreKeysFile.read(storeFolder, LOG::warn))
                         .filter(found -> found.cluster().equals(cluster));
         StoreKeysFile next =
                 new StoreKeysFile(
@@ -56,10 +56,10 @@ final class StoreKeysWriter {
                                 known.map(StoreKeysFile::recoveryKeys).orElse(Map.of()),
                                 known.flatMap(StoreKeysFile::keyring))
                         .with(domains.stream().map(DomainKeyResource::of).toList(), state.epoch());
-        for (Path copy : StoreKeysFile.copies(store)) {
+        for (Path copy : StoreKeysFile.copies(storeFolder)) {
             write(copy, next);
         }
-        written = next;
+        lastWritten = next;
         writtenDomains = domains;
     }
 

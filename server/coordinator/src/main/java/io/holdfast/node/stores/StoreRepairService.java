@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * Runs a {@link StoreScrubber} on this node's store, and repairs damage from the other site, also while a restore waits.
  */
 public final class StoreRepairService implements AutoCloseable {
-    private final StoreScrubber scrub;
+    private final StoreScrubber scrubber;
     private final StoreVerifier verifier;
     private final FolderChunkStore store;
     private final PoolRebalancer rebalancer;
@@ -46,19 +46,19 @@ public final class StoreRepairService implements AutoCloseable {
      */
     public StoreRepairService(
             FolderChunkStore store,
-            Endpoint own,
+            Endpoint endpoint,
             Site site,
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             PoolMemberRunner member,
             Path folder,
             InstantSource clock) {
         this.store = store;
-        this.rebalancer = member.leveller();
+        this.rebalancer = member.rebalancer();
         FrameRepairer repairer =
                 new FrameRepairer(
                         store, rebalancer.sources(), piece -> member.budget(member.payer(piece)));
         store.mendWith(repairer);
-        this.scrub =
+        this.scrubber =
                 new StoreScrubber(
                         store,
                         repairer,
@@ -66,7 +66,7 @@ public final class StoreRepairService implements AutoCloseable {
                         () ->
                                 rebalancer.isPooled()
                                         ? Optional.of(Set.of())
-                                        : proven(log.state(), own, site)
+                                        : protectedPieces(stateStore.state(), endpoint, site)
                                                 .map(pieces ->
                                                         Sets.difference(
                                                                 pieces, member.givenUp().keySet())),
@@ -80,14 +80,18 @@ public final class StoreRepairService implements AutoCloseable {
                                 .orElse(StoreScrubber.Options.DEFAULT),
                         clock);
 
-        member.grid().scrubs(scrub);
+        member.grid().scrubs(scrubber);
         this.verifier =
                 new StoreVerifier(
                         store,
                         repairer,
                         () ->
                                 Sets.union(
-                                        expected(log.state(), own, site, store.incarnation()),
+                                        expectedPieces(
+                                                stateStore.state(),
+                                                endpoint,
+                                                site,
+                                                store.incarnation()),
                                         rebalancer.expected()));
     }
 
@@ -97,15 +101,16 @@ public final class StoreRepairService implements AutoCloseable {
                 ShipStatus.CatchUp.NONE,
                 Stream.of(
                                 store.failure().stream().map(StoreVerifier::failed),
-                                sentences(scrub.report()).stream(),
+                                describeDamage(scrubber.report()).stream(),
                                 rebalancer.sentences().stream())
                         .flatMap(some -> some)
                         .toList(),
-                Stream.concat(rebalancer.notes().stream(), notes(scrub).stream()).toList());
+                Stream.concat(rebalancer.notes().stream(), noSpaceNotes(scrubber).stream())
+                        .toList());
     }
 
     public void start() {
-        scrub.start();
+        scrubber.start();
     }
 
     /** Returns the verifier that reads the whole store on an operator's request. */
@@ -117,8 +122,8 @@ public final class StoreRepairService implements AutoCloseable {
      * Describes revoked clients' locked or held backups that do not fit. They cannot be expired, so reporting them as damage
      * would keep all backups from being shown as protected.
      */
-    static List<String> notes(StoreScrubber scrub) {
-        return scrub.excusedNoRoom().stream()
+    static List<String> noSpaceNotes(StoreScrubber scrubber) {
+        return scrubber.excusedNoRoom().stream()
                 .map(why ->
                         why
                                 + ". That client is revoked, and a lock or a hold keeps the backup. It may be shown DR_PROTECTED, and only the other site has all of it: free up space")
@@ -126,7 +131,7 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     /** Returns a description of the store's damage; empty if none is known. */
-    static List<String> sentences(StoreScrubber.Report report) {
+    static List<String> describeDamage(StoreScrubber.Report report) {
         if (!report.lost().isEmpty()) {
             Map.Entry<ChunkId, String> first = report.lost().entrySet().iterator().next();
             return List.of(
@@ -156,15 +161,16 @@ public final class StoreRepairService implements AutoCloseable {
      * Returns the PIECE frames that a store must have: those of protected backups that have expired at neither site. Empty
      * until the node has a cluster state.
      */
-    public static Optional<Set<ChunkId>> proven(ClusterState state, Endpoint own, Site site) {
+    public static Optional<Set<ChunkId>> protectedPieces(
+            ClusterState state, Endpoint endpoint, Site site) {
         if (!state.isSeeded()) {
             return Optional.empty();
         }
-        return Optional.of(pieces(state, own, site, isProven(state, site)));
+        return Optional.of(pieces(state, endpoint, site, protectedFilter(state, site)));
     }
 
     /** Excludes a revoked client's pieces that a store took over without, because fetching them could fill its disk. */
-    private static Predicate<JobRecord> isProven(ClusterState state, Site site) {
+    private static Predicate<JobRecord> protectedFilter(ClusterState state, Site site) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return job ->
                 job.isProtected()
@@ -172,16 +178,16 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     /** Returns {@link #protectedPieces} plus the pieces made at this site, of which each pool member has a share. */
-    static Set<ChunkId> stored(ClusterState state, Endpoint own, Site site) {
+    static Set<ChunkId> sitePieces(ClusterState state, Endpoint endpoint, Site site) {
         if (!state.isSeeded()) {
             return Set.of();
         }
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         return pieces(
                 state,
-                own,
+                endpoint,
                 site,
-                isProven(state, site)
+                protectedFilter(state, site)
                         .or(job ->
                                 job.isUnprotectedPiece()
                                         && job.epoch().site() == site
@@ -194,16 +200,17 @@ public final class StoreRepairService implements AutoCloseable {
      *
      * @throws IllegalStateException until the node has a cluster state, since an empty store would appear complete
      */
-    static Set<ChunkId> expected(ClusterState state, Endpoint own, Site site, UUID store) {
+    static Set<ChunkId> expectedPieces(
+            ClusterState state, Endpoint endpoint, Site site, UUID store) {
         if (!state.isSeeded()) {
             throw new IllegalStateException(
                     "cannot know what it should have: its node has not read the cluster state yet");
         }
         return pieces(
                 state,
-                own,
+                endpoint,
                 site,
-                isProven(state, site)
+                protectedFilter(state, site)
                         .or(job ->
                                 job.stored()
                                         .filter(at -> at.incarnation().equals(store))
@@ -211,21 +218,22 @@ public final class StoreRepairService implements AutoCloseable {
     }
 
     private static Set<ChunkId> pieces(
-            ClusterState state, Endpoint own, Site site, Predicate<JobRecord> stored) {
-        StateQueries lookup = StateQueries.in(state);
+            ClusterState state, Endpoint endpoint, Site site, Predicate<JobRecord> filter) {
+        StateQueries queries = StateQueries.of(state);
         Set<UUID> lost = state.lostPieces();
         // A leaving member gets no new pieces, and the others are responsible for the old ones.
         Optional<Endpoint> name =
-                PoolQueries.nameOf(state, own).filter(_ -> !PoolQueries.isLeaving(state, own));
+                PoolQueries.storageAddressOf(state, endpoint)
+                        .filter(_ -> !PoolQueries.isLeaving(state, endpoint));
         Set<ChunkId> pieces = new HashSet<>();
         for (JobRecord job : state.jobs()) {
             boolean here =
-                    stored.test(job)
+                    filter.test(job)
                             && !job.isExpired()
                             && !lost.contains(job.id())
                             && job.row()
                                     .map(row -> Identifier.parse(row.location()))
-                                    .flatMap(at -> NodeRpcClients.storageAt(lookup, at, site))
+                                    .flatMap(at -> NodeRpcClients.storageAt(queries, at, site))
                                     .filter(at -> name.equals(Optional.of(at)))
                                     .isPresent();
             if (here) {
@@ -239,6 +247,6 @@ public final class StoreRepairService implements AutoCloseable {
     @Override
     public void close() {
         verifier.close();
-        scrub.close();
+        scrubber.close();
     }
 }

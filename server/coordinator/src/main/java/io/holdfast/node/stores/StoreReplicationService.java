@@ -72,17 +72,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreReplicationService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreReplicationService.class);
-    private static final Duration LOOK = Duration.ofMillis(250);
-    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
 
     /** For this long after a revocation, the client's excess uploads may still affect a store. */
-    private static final Duration LATELY = Duration.ofDays(30);
+    private static final Duration RECENT_REVOCATION_PERIOD = Duration.ofDays(30);
 
     private final OwnedThreads threads = new OwnedThreads();
     private final Site site;
     private final Optional<ChunkStore> store;
-    private final Optional<Endpoint> own;
-    private final RaftClusterStateStore log;
+    private final Optional<Endpoint> ownEndpoint;
+    private final RaftClusterStateStore stateStore;
     private final Supplier<Epoch> epoch;
     private final UUID cluster;
     private final @Nullable TlsMaterial tls;
@@ -92,12 +92,12 @@ public final class StoreReplicationService implements AutoCloseable {
     private final ShipOptions options;
     private final InstantSource clock;
     private volatile @Nullable FrameShipper shipper;
-    private volatile @Nullable Target peer;
-    private volatile FrameRepairer.@Nullable RemoteStore source;
-    private volatile Mapped mapped = new Mapped(ClusterState.empty(), null, Optional.empty());
+    private volatile @Nullable Target currentTarget;
+    private volatile FrameRepairer.@Nullable RemoteStore repairSource;
+    private volatile Mapped cachedTarget = new Mapped(ClusterState.empty(), null, Optional.empty());
     private volatile boolean closed;
     private final List<ManagedChannel> channels = new ArrayList<>();
-    private final Supplier<ShipReport> damage;
+    private final Supplier<ShipReport> damageReport;
 
     /**
      * @param ownEndpoint the address of this node's storage; empty if it has none
@@ -110,8 +110,8 @@ public final class StoreReplicationService implements AutoCloseable {
     public StoreReplicationService(
             Site site,
             Optional<ChunkStore> store,
-            Optional<Endpoint> own,
-            RaftClusterStateStore log,
+            Optional<Endpoint> ownEndpoint,
+            RaftClusterStateStore stateStore,
             Supplier<Epoch> epoch,
             UUID cluster,
             @Nullable TlsMaterial tls,
@@ -120,11 +120,11 @@ public final class StoreReplicationService implements AutoCloseable {
             Path folder,
             Duration grace,
             InstantSource clock,
-            Supplier<ShipReport> damage) {
+            Supplier<ShipReport> damageReport) {
         this.site = site;
         this.store = store;
-        this.own = own;
-        this.log = log;
+        this.ownEndpoint = ownEndpoint;
+        this.stateStore = stateStore;
         this.epoch = epoch;
         this.cluster = cluster;
         this.tls = tls;
@@ -133,20 +133,20 @@ public final class StoreReplicationService implements AutoCloseable {
         this.folder = folder;
         this.options = ShipOptions.DEFAULT.sessionsWithin(grace.dividedBy(4));
         this.clock = clock;
-        this.damage = damage;
+        this.damageReport = damageReport;
     }
 
     /** @param beforeEachRound must not block */
-    public void start(SiteStateMachineDriver controller, Runnable alongside) {
-        threads.start("shipping", () -> run(controller, alongside));
+    public void start(SiteStateMachineDriver driver, Runnable beforeEachRound) {
+        threads.start("shipping", () -> run(driver, beforeEachRound));
     }
 
-    private void run(SiteStateMachineDriver controller, Runnable alongside) {
+    private void run(SiteStateMachineDriver driver, Runnable beforeEachRound) {
         while (!closed) {
             try {
-                alongside.run();
-                follow(controller);
-                controller.tempo().rest(LOOK, CALM);
+                beforeEachRound.run();
+                updateShipper(driver);
+                driver.idleBackoff().sleep(POLL_INTERVAL, IDLE_POLL_INTERVAL);
             } catch (InterruptedException e) {
                 return;
             } catch (RuntimeException e) {
@@ -156,36 +156,38 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     /** Points the shipper at the peer that the resource DB names now, and lets it run or pause. */
-    private synchronized void follow(SiteStateMachineDriver controller) {
-        Optional<Target> wanted = peerStorage();
+    private synchronized void updateShipper(SiteStateMachineDriver driver) {
+        Optional<Target> wanted = resolveTarget();
         if (!mbr.get().has(Site.DR)
-                || own.flatMap(at -> PoolQueries.nameOf(log.state(), at)).isEmpty()) {
-            stop();
-            peer = null;
+                || ownEndpoint
+                        .flatMap(at -> PoolQueries.storageAddressOf(stateStore.state(), at))
+                        .isEmpty()) {
+            stopShipper();
+            currentTarget = null;
             return;
         }
-        if (wanted.isPresent() && !wanted.get().equals(peer) && !closed) {
-            stop();
-            peer = wanted.get();
-            FrameShipper made = shipper(wanted.get());
-            made.limit(share(controller));
-            shipper = made.start();
+        if (wanted.isPresent() && !wanted.get().equals(currentTarget) && !closed) {
+            stopShipper();
+            currentTarget = wanted.get();
+            FrameShipper created = newShipper(wanted.get());
+            created.limit(rateShare(driver));
+            shipper = created.start();
             LOG.info("Ships to {}", wanted.get().storage());
         }
         FrameShipper now = shipper;
         if (now != null) {
-            now.limit(share(controller));
+            now.limit(rateShare(driver));
             if (now.flow().limited()) {
-                controller
-                        .tempo()
-                        .stir(); // rate shares and office hours are tracked only while the node is not idle
+                driver.idleBackoff()
+                        .recordActivity(); // rate shares and office hours are tracked only while
+                // the node is not idle
             }
-            now.calm(controller.tempo().isCalm());
-            switch (controller.state().role()) {
+            now.calm(driver.idleBackoff().isIdle());
+            switch (driver.state().role()) {
                 case BOOT -> now.pause();
                 case AWAIT_CONFIRM -> {
                     // In a stretched group (P3), the active site's followers stay in this role.
-                    if (controller.state().group().stretched()) {
+                    if (driver.state().group().stretched()) {
                         now.resume();
                     } else {
                         now.pause();
@@ -197,18 +199,20 @@ public final class StoreReplicationService implements AutoCloseable {
         }
     }
 
-    private long share(SiteStateMachineDriver controller) {
-        return LinkPlanner.share(
-                LinkPlanner.limits(log.state()), clock.instant(), otherFlows(controller.peers()));
+    private long rateShare(SiteStateMachineDriver driver) {
+        return LinkPlanner.rateShare(
+                LinkPlanner.limits(stateStore.state()),
+                clock.instant(),
+                otherFlows(driver.peers()));
     }
 
-    private FrameShipper shipper(Target to) {
+    private FrameShipper newShipper(Target to) {
         Map<Endpoint, StorageClient> clients = new LinkedHashMap<>();
         to.stores().forEach(at -> clients.put(at, dial(at)));
         Map<String, FrameRepairer.RemoteStore> others = new LinkedHashMap<>();
         clients.forEach((at, client) ->
                 others.put("storage " + at, new RemoteRepairSource(client, options)));
-        source =
+        repairSource =
                 others.size() == 1
                         ? others.values().iterator().next()
                         : new FallbackStoreChain(() -> others);
@@ -229,10 +233,12 @@ public final class StoreReplicationService implements AutoCloseable {
                 folder,
                 options,
                 new ShipPriorities(
-                        () -> unprotected(log.state(), to.storage(), site.peer()),
-                        () -> claims(log.state(), site.peer()),
-                        this::hasExpiredThere,
-                        () -> !revokedLately(log.state(), clock.instant()).isEmpty()),
+                        () -> unreplicatedPieces(stateStore.state(), to.storage(), site.peer()),
+                        () -> shipPriorities(stateStore.state(), site.peer()),
+                        this::isExpiredAtOtherSite,
+                        () ->
+                                !recentlyRevokedClients(stateStore.state(), clock.instant())
+                                        .isEmpty()),
                 clock,
                 System::nanoTime);
     }
@@ -250,9 +256,9 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     /** Only for pool members: the others shipped their shares of an expired piece long ago, and would not complete it again. */
-    private boolean hasExpiredThere(ChunkId piece) {
-        ClusterState state = log.state();
-        return own.flatMap(at -> PoolQueries.ofStore(state, at)).isPresent()
+    private boolean isExpiredAtOtherSite(ChunkId piece) {
+        ClusterState state = stateStore.state();
+        return ownEndpoint.flatMap(at -> PoolQueries.ofStore(state, at)).isPresent()
                 && state.expiries().stream()
                         .anyMatch(expiry ->
                                 expiry.header().equals(piece) && expiry.isAt(site.peer()));
@@ -267,47 +273,49 @@ public final class StoreReplicationService implements AutoCloseable {
     private record Target(Endpoint storage, Optional<PoolMap> map, List<Endpoint> stores) {}
 
     /** Caches the replication target for one cluster state and one MBR. */
-    private record Mapped(ClusterState state, @Nullable Mbr mbr, Optional<Target> endpoint) {}
+    private record Mapped(ClusterState state, @Nullable Mbr mbr, Optional<Target> target) {}
 
     @SuppressWarnings("ReferenceEquality") // a cheap check for an unchanged state
-    private Optional<Target> peerStorage() {
-        ClusterState state = log.state();
+    private Optional<Target> resolveTarget() {
+        ClusterState state = stateStore.state();
         // A returning node replicates by its old cluster state, so only its MBR file knows of later
         // node moves.
         Mbr newest = mbr.get();
-        if (mapped.state() != state || mapped.mbr() != newest) {
-            StateQueries lookup = StateQueries.in(state);
-            Optional<Endpoint> name = own.flatMap(at -> PoolQueries.nameOf(state, at));
-            mapped =
+        if (cachedTarget.state() != state || cachedTarget.mbr() != newest) {
+            StateQueries queries = StateQueries.of(state);
+            Optional<Endpoint> name =
+                    ownEndpoint.flatMap(at -> PoolQueries.storageAddressOf(state, at));
+            cachedTarget =
                     new Mapped(
                             state,
                             newest,
-                            lookup.devices().stream()
+                            queries.devices().stream()
                                     .filter(d ->
                                             name.isPresent()
-                                                    && lookup.at(d.storage(), site)
+                                                    && queries.addressAt(d.storage(), site)
                                                             .map(newest::current)
                                                             .equals(name))
                                     .findFirst()
-                                    .flatMap(d -> lookup.at(d.storage(), site.peer()))
+                                    .flatMap(d -> queries.addressAt(d.storage(), site.peer()))
                                     .map(newest::current)
                                     .map(at ->
                                             new Target(
                                                     at,
-                                                    PoolQueries.map(state, at),
+                                                    PoolQueries.poolMap(state, at),
                                                     PoolQueries.stores(state, at))));
         }
-        return mapped.endpoint();
+        return cachedTarget.target();
     }
 
     /** The PIECE frames of complete backups that are not known to be at a storage of the other site, and should be. */
-    static List<ChunkId> unprotected(ClusterState state, Endpoint storage, Site at) {
-        StateQueries lookup = StateQueries.in(state);
+    static List<ChunkId> unreplicatedPieces(ClusterState state, Endpoint storage, Site at) {
+        StateQueries queries = StateQueries.of(state);
         return state.awaitedPieces().stream()
                 .filter(job ->
                         job.row()
                                 .map(row -> Identifier.parse(row.location()))
-                                .flatMap(location -> NodeRpcClients.storageAt(lookup, location, at))
+                                .flatMap(
+                                        location -> NodeRpcClients.storageAt(queries, location, at))
                                 .filter(storage::equals)
                                 .isPresent())
                 .flatMap(job -> job.pieceHeader().stream())
@@ -315,16 +323,18 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     /** Returns the ids of recently revoked clients, whose excess uploads may still be in a store or its statistics. */
-    public static Set<String> revokedLately(ClusterState state, Instant now) {
+    public static Set<String> recentlyRevokedClients(ClusterState state, Instant now) {
         return new ReplicationWaitRules(state)
                 .revokedUntil().entrySet().stream()
-                        .filter(until -> until.getValue() > now.minus(LATELY).getEpochSecond())
+                        .filter(until ->
+                                until.getValue()
+                                        > now.minus(RECENT_REVOCATION_PERIOD).getEpochSecond())
                         .map(until -> until.getKey().toString())
                         .collect(Collectors.toSet());
     }
 
     /** Ranks pieces for replication: a site needs the complete, awaited backups that it keeps. A revoked client's go last. */
-    static Function<PieceHeader, FrameShipper.Claim> claims(ClusterState state, Site at) {
+    static Function<PieceHeader, FrameShipper.Claim> shipPriorities(ClusterState state, Site at) {
         ReplicationWaitRules awaited = new ReplicationWaitRules(state);
         Set<ChunkId> expired =
                 state.expiries().stream()
@@ -342,7 +352,7 @@ public final class StoreReplicationService implements AutoCloseable {
         };
     }
 
-    private void stop() {
+    private void stopShipper() {
         FrameShipper old = shipper;
         if (old != null) {
             old.close();
@@ -350,7 +360,7 @@ public final class StoreReplicationService implements AutoCloseable {
         channels.forEach(ManagedChannel::shutdownNow);
         channels.clear();
         shipper = null;
-        source = null;
+        repairSource = null;
     }
 
     /** Returns the shipper's status; empty while there is no shipper. */
@@ -360,7 +370,7 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     /** Returns {@code ok}, or a description of the replication lag. */
-    public String text() {
+    public String healthText() {
         return status().map(s ->
                         s.state() == ShipStatus.State.CAUGHT_UP
                                 ? "ok"
@@ -381,7 +391,7 @@ public final class StoreReplicationService implements AutoCloseable {
     public ShipReport report() {
         FrameShipper now = shipper;
         ShipReport shipped = now == null ? ShipReport.NONE : now.report();
-        return shipped.plus(damage.get()).with(flow());
+        return shipped.plus(damageReport.get()).with(flow());
     }
 
     private Optional<ShipFlow> flow() {
@@ -389,17 +399,19 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     /** The backlog of the active site's stores, as their nodes have just reported it; empty in a cluster with one site. */
-    public Optional<LinkView> link(Site active, PeerMonitor watch) {
+    public Optional<LinkView> linkView(Site active, PeerMonitor peerMonitor) {
         if (!mbr.get().has(Site.DR)) {
             return Optional.empty();
         }
-        ClusterState state = log.state();
-        StateQueries lookup = StateQueries.in(state);
+        ClusterState state = stateStore.state();
+        StateQueries queries = StateQueries.of(state);
         Map<String, Optional<ShipFlow>> stores = new LinkedHashMap<>();
-        List<Endpoint> storages = lookup.devices().stream().map(DeviceResource::storage).toList();
-        for (Endpoint name : NodeRpcClients.at(lookup, storages, active)) {
+        List<Endpoint> storages = queries.devices().stream().map(DeviceResource::storage).toList();
+        for (Endpoint name : NodeRpcClients.resolveAll(queries, storages, active)) {
             for (Endpoint at : PoolQueries.stores(state, name)) {
-                stores.put(at.toString(), own.equals(Optional.of(at)) ? flow() : flowOf(at, watch));
+                stores.put(
+                        at.toString(),
+                        ownEndpoint.equals(Optional.of(at)) ? flow() : flowOf(at, peerMonitor));
             }
         }
         return stores.isEmpty()
@@ -409,43 +421,51 @@ public final class StoreReplicationService implements AutoCloseable {
                                 LinkPlanner.limits(state), active.peer(), clock.instant(), stores));
     }
 
-    private Optional<ShipFlow> flowOf(Endpoint storage, PeerMonitor watch) {
+    private Optional<ShipFlow> flowOf(Endpoint storage, PeerMonitor peerMonitor) {
         String node = NodeRpcClients.nodeAt(mbr.get(), storage);
-        return watch.all().stream()
+        return peerMonitor.all().stream()
                 .filter(seen -> seen.reachable() && seen.node().id().equals(node))
-                .flatMap(
-                        seen -> seen.description().flatMap(said -> said.shipping().flow()).stream())
+                .flatMap(seen ->
+                        seen
+                                .description()
+                                .flatMap(description -> description.shipping().flow())
+                                .stream())
                 .findFirst();
     }
 
     /** Returns the flows of this site's other stores. Includes recently unreachable ones, which may still be sending. */
     private List<ShipFlow> otherFlows(List<PeerMonitor.PeerStatus> peers) {
-        long since = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().minus(CALM));
+        long since =
+                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant().minus(IDLE_POLL_INTERVAL));
         return peers.stream()
                 .filter(seen ->
-                        seen.atMicros() > since && mbr.get().allNodes(site).contains(seen.node()))
-                .flatMap(
-                        seen -> seen.description().flatMap(said -> said.shipping().flow()).stream())
+                        seen.lastSeenMicros() > since
+                                && mbr.get().allNodes(site).contains(seen.node()))
+                .flatMap(seen ->
+                        seen
+                                .description()
+                                .flatMap(description -> description.shipping().flow())
+                                .stream())
                 .toList();
     }
 
     /** Combines the last known reports of all stores of a site. */
-    public ShipReport at(Site of, PeerMonitor watch) {
-        return watch.at(of).stream()
+    public ShipReport siteReport(Site reportedSite, PeerMonitor peerMonitor) {
+        return peerMonitor.allNodesAt(reportedSite).stream()
                 .flatMap(s -> s.description().stream())
                 .map(NodeDescription::shipping)
-                .reduce(of == site ? report() : ShipReport.NONE, ShipReport::plus);
+                .reduce(reportedSite == site ? report() : ShipReport.NONE, ShipReport::plus);
     }
 
     /** Whether a store at DR or at the passive site has damage, which would make DR_PROTECTED untrue. */
-    public boolean isProtectionHurt(PeerMonitor watch) {
-        return Stream.of(Site.DR, log.state().epoch().site().peer())
+    public boolean isReplicaDamaged(PeerMonitor peerMonitor) {
+        return Stream.of(Site.DR, stateStore.state().epoch().site().peer())
                 .distinct()
-                .anyMatch(where -> !at(where, watch).damage().isEmpty());
+                .anyMatch(where -> !siteReport(where, peerMonitor).damage().isEmpty());
     }
 
     /** Returns a handle on the other site's store, which looks up the current target on each call. */
-    public FrameRepairer.RemoteStore other() {
+    public FrameRepairer.RemoteStore otherSiteStore() {
         return new FrameRepairer.RemoteStore() {
             @Override
             public void read(List<ChunkId> ids, FrameRepairer.Sink sink) throws IOException {
@@ -460,7 +480,7 @@ public final class StoreReplicationService implements AutoCloseable {
     }
 
     private FrameRepairer.RemoteStore requireSource() throws IOException {
-        FrameRepairer.RemoteStore now = source;
+        FrameRepairer.RemoteStore now = repairSource;
         if (now == null) {
             throw new IOException(
                     mbr.get().has(Site.DR)
@@ -474,7 +494,7 @@ public final class StoreReplicationService implements AutoCloseable {
     public void close() {
         synchronized (this) {
             closed = true;
-            stop();
+            stopShipper();
         }
         threads.close();
     }

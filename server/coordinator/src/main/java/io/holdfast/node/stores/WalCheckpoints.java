@@ -22,7 +22,7 @@ public final class WalCheckpoints {
     public static boolean isCheckpoint(PieceHeader piece) {
         return !piece.part()
                 && WalSource.isOf(piece.record())
-                && !JobPlanner.pieceFor(piece.job()).equals(piece.record().piece());
+                && !JobPlanner.pieceIdFor(piece.job()).equals(piece.record().piece());
     }
 
     /** Returns whichever of a job's two pieces has more WAL. */
@@ -32,27 +32,28 @@ public final class WalCheckpoints {
 
     /** A checkpoint's row. It is made of the header alone, so that both sites would write the same one. */
     public static CatalogRow row(PieceHeader checkpoint) {
-        CatalogRecord said = checkpoint.record();
-        Map<String, String> fields = new TreeMap<>(said.optional());
-        fields.put("job", JobPlanner.pieceFor(said.piece()).toString());
-        fields.put("files", Long.toString(CatalogRowBuilder.files(said)));
+        CatalogRecord original = checkpoint.record();
+        Map<String, String> fields = new TreeMap<>(original.optional());
+        fields.put("job", JobPlanner.pieceIdFor(original.piece()).toString());
+        fields.put("files", Long.toString(CatalogRowBuilder.fileCount(original)));
         fields.put("root", checkpoint.root().toString());
         // A job that is reconstructed from this row takes its piece id from the location.
         String location =
-                said.location().replaceFirst("piece:[0-9a-f-]{36}", "piece:" + said.piece());
+                original.location()
+                        .replaceFirst("piece:[0-9a-f-]{36}", "piece:" + original.piece());
         return new CatalogRow(
                 new CatalogRecord(
-                        said.piece(),
-                        said.client(),
-                        said.clientName(),
-                        said.dataPiece(),
-                        said.type(),
-                        said.owner(),
+                        original.piece(),
+                        original.client(),
+                        original.clientName(),
+                        original.dataPiece(),
+                        original.type(),
+                        original.owner(),
                         location,
-                        said.backupTimeMicros(),
-                        said.expiryMicros(),
-                        Math.clamp(said.sizeBytes(), 0, 1L << 50),
-                        said.originCatalog(),
+                        original.backupTimeMicros(),
+                        original.expiryMicros(),
+                        Math.clamp(original.sizeBytes(), 0, 1L << 50),
+                        original.originCatalog(),
                         fields),
                 checkpoint.id());
     }

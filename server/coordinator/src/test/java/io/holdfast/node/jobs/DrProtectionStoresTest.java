@@ -25,9 +25,9 @@ class DrProtectionStoresTest {
                     new DrProtectionRecorder(sites.lead(), sites.peers(), () -> false);
             List<JobRecord> waiting = sites.cluster.state().unprotectedPieces();
 
-            assertThat(marker.whereNeeded(sites.cluster.lookup(), waiting)).isEmpty();
+            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting)).isEmpty();
             sites.local.stores(piece);
-            assertThat(marker.whereNeeded(sites.cluster.lookup(), waiting)).hasSize(1);
+            assertThat(marker.storedAtBothSites(sites.cluster.lookup(), waiting)).hasSize(1);
         }
     }
 }

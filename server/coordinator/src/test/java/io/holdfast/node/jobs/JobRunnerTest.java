@@ -130,7 +130,7 @@ class JobRunnerTest {
     private JobProgressTracker journal;
     private RaftHost raft;
     private NodeRpcClients peers;
-    private Duration lostAfter = JobFinalizer.LOST_AFTER;
+    private Duration lostAfter = JobFinalizer.RETRY_TIMEOUT;
     private volatile Duration agentLostAfter = Duration.ofMinutes(1);
 
     /** Empty events that an agent tells before each outcome. */
@@ -274,7 +274,7 @@ class JobRunnerTest {
                                 preparation,
                                 lostAfter,
                                 () -> agentLostAfter));
-        eventually("the record is here", () -> log.leads() && log.state().isSeeded());
+        eventually("the record is here", () -> log.isLeader() && log.state().isSeeded());
         runner.start();
         leader = runner;
         return log;
@@ -629,10 +629,10 @@ class JobRunnerTest {
     void oneClientLeavesSlotsToOthers() throws Exception {
         AtomicInteger now = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
-        CyclicBarrier together = new CyclicBarrier(JobSlots.PER_CLIENT);
+        CyclicBarrier together = new CyclicBarrier(JobSlots.MAX_JOBS_PER_CLIENT);
         RaftClusterStateStore log =
                 backups(
-                        2 * JobSlots.PER_CLIENT,
+                        2 * JobSlots.MAX_JOBS_PER_CLIENT,
                         crit(),
                         order -> {
                             most.accumulateAndGet(now.incrementAndGet(), Math::max);
@@ -641,7 +641,7 @@ class JobRunnerTest {
                             return Outcome.newBuilder().setState(Outcome.State.FAILED);
                         });
         eventually("all have ended", () -> log.state().openJobs().isEmpty());
-        assertThat(most).hasValue(JobSlots.PER_CLIENT);
+        assertThat(most).hasValue(JobSlots.MAX_JOBS_PER_CLIENT);
     }
 
     @Test
@@ -651,7 +651,7 @@ class JobRunnerTest {
         CountDownLatch end = new CountDownLatch(1);
         RaftClusterStateStore log =
                 backups(
-                        JobSlots.PER_CLIENT + 1,
+                        JobSlots.MAX_JOBS_PER_CLIENT + 1,
                         crit(),
                         order -> {
                             begun.add(WireCodec.uuid(order.getJob(), "job"));
@@ -660,7 +660,9 @@ class JobRunnerTest {
                         });
         eventually(
                 "one job waits",
-                () -> begun.size() == JobSlots.PER_CLIENT && leader.waits().count() == 1);
+                () ->
+                        begun.size() == JobSlots.MAX_JOBS_PER_CLIENT
+                                && leader.waitReasons().count() == 1);
         JobRecord waiting =
                 log.state().openJobs().stream()
                         .filter(job -> !begun.contains(job.id()))
@@ -672,8 +674,8 @@ class JobRunnerTest {
         eventually(
                 "it is cancelled",
                 () -> log.state().job(waiting.id()).orElseThrow().state() == JobState.CANCELLED);
-        assertThat(leader.waits()).isEmpty();
-        assertThat(log.state().openJobs()).hasSize(JobSlots.PER_CLIENT);
+        assertThat(leader.waitReasons()).isEmpty();
+        assertThat(log.state().openJobs()).hasSize(JobSlots.MAX_JOBS_PER_CLIENT);
         end.countDown();
     }
 
@@ -699,7 +701,7 @@ class JobRunnerTest {
         eventually("the successor ends", () -> log.state().openJobs().isEmpty());
         JobRecord successor = log.state().job(job(log).continuedBy().orElseThrow()).orElseThrow();
         assertThat(successor.state()).isEqualTo(JobState.FAILED);
-        assertThat(JobDrainPlanner.due(log.state())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(log.state())).isEmpty();
         assertAlarm("client crit", SecurityAlarmSink.FALSE_REPORT);
     }
 
@@ -720,7 +722,7 @@ class JobRunnerTest {
         cancelled.countDown();
 
         assertThat(ended(log).state()).isEqualTo(JobState.CANCELLED);
-        assertThat(JobDrainPlanner.due(log.state())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(log.state())).isEmpty();
     }
 
     @Test
@@ -746,17 +748,18 @@ class JobRunnerTest {
                         });
         begun.await();
         assertThatThrownBy(() -> leader.checkpoint(job(log))).isInstanceOf(RemoteException.class);
-        leader.endOverdue(System.nanoTime());
+        leader.endTimedOutJobs(System.nanoTime());
         assertThat(job(log).state()).isEqualTo(JobState.OPEN);
         eventually(
                 "the job ends without its agent",
                 () -> {
-                    leader.endOverdue(System.nanoTime() + AgentTimeouts.STOP.toNanos());
+                    leader.endTimedOutJobs(
+                            System.nanoTime() + AgentTimeouts.STOP_TIMEOUT.toNanos());
                     return job(log).state() != JobState.OPEN;
                 });
         assertThat(job(log).state()).isEqualTo(JobState.CHECKPOINTED);
         assertThat(job(log).message()).contains("it may still be running");
-        eventually("nobody follows it", leader::idle);
+        eventually("nobody follows it", leader::isIdle);
         never.countDown();
     }
 
@@ -776,7 +779,8 @@ class JobRunnerTest {
                         cluster -> {
                             cluster.apply(
                                     MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                                            .with(List.of("/data"), Site.DR, 0, _ -> 0)
+                                            .withMachineInService(
+                                                    List.of("/data"), Site.DR, 0, _ -> 0)
                                             .toCommand());
                             var _ =
                                     cluster.complete(
@@ -789,7 +793,9 @@ class JobRunnerTest {
                         _ -> completed(TestCluster.chunkId(7)).addUpToDate("/data"));
 
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
-        assertThat(MachinesInService.of(log.state(), TestCluster.CRIT).at("/data", Long.MAX_VALUE))
+        assertThat(
+                        MachinesInService.of(log.state(), TestCluster.CRIT)
+                                .machineAt("/data", Long.MAX_VALUE))
                 .isEqualTo(Site.DR);
     }
 
@@ -932,7 +938,12 @@ class JobRunnerTest {
                                         cluster.end(
                                                 cluster.backup(TestCluster.CRIT, i),
                                                 JobState.FAILED,
-                                                "x".repeat(AgentReportQuota.MOST_CHARS / 5 + 1));
+                                                "x"
+                                                        .repeat(
+                                                                AgentReportQuota
+                                                                                        .MAX_CHARS_PER_CLIENT
+                                                                                / 5
+                                                                        + 1));
                             }
                             var _ = cluster.backup(TestCluster.CRIT, 1, "incremental");
                         },
@@ -950,7 +961,7 @@ class JobRunnerTest {
                 .containsEntry("lacks", "/data");
         assertThat(temp.resolve("logs/" + job.id() + ".log"))
                 .content()
-                .contains(AgentReportQuota.CUT, story);
+                .contains(AgentReportQuota.TRUNCATION_NOTICE, story);
         assertThat(AgentReportQuota.isUsedUp(log.state(), TestCluster.NONCRIT)).isFalse();
     }
 
@@ -1012,7 +1023,7 @@ class JobRunnerTest {
                                         List.of("agent/" + TestCluster.CRIT),
                                         InstantSource.system())
                                 .text()));
-        leader.endOverdue(System.nanoTime());
+        leader.endTimedOutJobs(System.nanoTime());
         eventually("the agent is cut", () -> cut.getCount() == 0);
         assertThat(ended(log).state()).isEqualTo(JobState.FAILED);
         assertThat(job(log).message()).contains("revoked");

@@ -30,25 +30,25 @@ class ClockJumpDetectorTest {
     void aJumpSuspendsUntilThatTimeHasPassed() {
         ClockJumpDetector guard = start("a");
         pass(100);
-        assertThat(guard.pause()).isZero();
+        assertThat(guard.remainingPause()).isZero();
         jump(60);
-        assertThat(guard.pause()).hasDays(60);
+        assertThat(guard.remainingPause()).hasDays(60);
         pass(59);
-        assertThat(guard.pause()).hasDays(1);
+        assertThat(guard.remainingPause()).hasDays(1);
         pass(1);
-        assertThat(guard.pause()).isZero();
+        assertThat(guard.remainingPause()).isZero();
     }
 
     @Test
     void neitherRestartNorRebootHidesAJumpAndCorrectingItEndsThePause() {
         start("a").close();
         pass(9);
-        assertThat(start("a").pause()).isZero();
+        assertThat(start("a").remainingPause()).isZero();
         jump(60);
-        assertThat(start("a").pause()).hasDays(60);
-        assertThat(start("b").pause()).hasDays(60);
+        assertThat(start("a").remainingPause()).hasDays(60);
+        assertThat(start("b").remainingPause()).hasDays(60);
         jump(-60);
-        assertThat(start("b").pause()).isZero();
+        assertThat(start("b").remainingPause()).isZero();
     }
 
     @Test
@@ -56,17 +56,17 @@ class ClockJumpDetectorTest {
         start("a").close();
         jump(60);
         ClockJumpDetector guard = start("b");
-        assertThat(guard.pause()).hasDays(60);
-        guard.confirm();
-        assertThat(start("b").pause()).isZero();
+        assertThat(guard.remainingPause()).hasDays(60);
+        guard.confirmClock();
+        assertThat(start("b").remainingPause()).isZero();
     }
 
     @Test
     void backupsFromAClockThatWasBehindAreProtectedToo() {
         ClockJumpDetector guard = start("a");
         jump(-60);
-        assertThat(guard.pause()).isZero();
+        assertThat(guard.remainingPause()).isZero();
         jump(60);
-        assertThat(guard.pause()).hasDays(60);
+        assertThat(guard.remainingPause()).hasDays(60);
     }
 }

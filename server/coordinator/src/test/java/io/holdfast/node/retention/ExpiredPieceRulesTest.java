@@ -42,7 +42,7 @@ class ExpiredPieceRulesTest {
                 .isFalse();
         assertThat(atLocal(Optional.empty(), new ExpiredPieceRules.Known(true, false, true, false)))
                 .matches(ExpiredPieceRules::stays)
-                .extracting(ExpiredPieceRules::kind)
+                .extracting(ExpiredPieceRules::reason)
                 .asString()
                 .contains("catalog has not recorded");
     }
@@ -53,7 +53,7 @@ class ExpiredPieceRulesTest {
                 java.util.List.of(Optional.<Site>empty(), Optional.of(Site.LOCAL))) {
             assertThat(atLocal(onlyAt, new ExpiredPieceRules.Known(false, true, true, false)))
                     .matches(ExpiredPieceRules::stays)
-                    .extracting(ExpiredPieceRules::kind)
+                    .extracting(ExpiredPieceRules::reason)
                     .asString()
                     .contains("not acknowledged");
         }
@@ -66,12 +66,12 @@ class ExpiredPieceRulesTest {
                 .isEqualTo(new ExpiredPieceRules(false, "expired at this site; site dr keeps it"));
         assertThat(atLocal(local, new ExpiredPieceRules.Known(true, false, false, false)))
                 .matches(ExpiredPieceRules::stays)
-                .extracting(ExpiredPieceRules::kind)
+                .extracting(ExpiredPieceRules::reason)
                 .asString()
                 .contains("the store of site dr is not confirmed to hold it");
         assertThat(atLocal(local, new ExpiredPieceRules.Known(true, false, true, true)))
                 .matches(ExpiredPieceRules::stays)
-                .extracting(ExpiredPieceRules::kind)
+                .extracting(ExpiredPieceRules::reason)
                 .asString()
                 .contains("legal hold");
     }

@@ -36,7 +36,7 @@ class GcCoordinatorTest {
                         mark(Site.LOCAL, 1, "FAILED"),
                         mark(Site.DR, 2, "FAILED"),
                         mark(Site.DR, 4, "WAITS"));
-        assertThat(HealthChecks.of(GcCoordinator.failures(runs, TestCluster.FIRST), 0))
+        assertThat(HealthChecks.evaluate(GcCoordinator.failures(runs, TestCluster.FIRST), 0))
                 .singleElement()
                 .satisfies(n -> assertThat(n.what()).contains("site dr", "a chunk is missing"));
     }

@@ -64,7 +64,7 @@ class GcOrdersTest {
 
     private SurvivingCopyProof holdings() {
         StateQueries lookup = cluster.lookup();
-        List<ExpiredPiece> asked = SurvivingCopyProof.kept(lookup.state());
+        List<ExpiredPiece> asked = SurvivingCopyProof.keptByOneSite(lookup.state());
         return new SurvivingCopyProof(
                 lookup,
                 StoreGcClients.stores(lookup).stream().map(s -> seen(s, asked.size())).toList(),
@@ -88,7 +88,9 @@ class GcOrdersTest {
     }
 
     private List<ChunkId> letGo(Endpoint store) {
-        return holdings().letGo(at(store), _ -> false).stream().map(ExpiredPiece::header).toList();
+        return holdings().deletablePieces(at(store), _ -> false).stream()
+                .map(ExpiredPiece::header)
+                .toList();
     }
 
     // ---------------------------------------------------------------- what no job reported
@@ -98,10 +100,13 @@ class GcOrdersTest {
         JobRecord open = cluster.backup(TestCluster.CRIT, 2);
         ChunkId another = ChunkId.of(new byte[ChunkId.BYTES]);
         long hour = 3_600_000_000L;
-        assertThat(StoreGcClients.ended(cluster.state(), job.endedMicros() + hour).pieces())
+        assertThat(
+                        StoreGcClients.endedJobPieces(cluster.state(), job.endedMicros() + hour)
+                                .pieces())
                 .isEmpty();
         EndedJobPieces ended =
-                StoreGcClients.ended(cluster.state(), job.endedMicros() + hour + 1_000_000);
+                StoreGcClients.endedJobPieces(
+                        cluster.state(), job.endedMicros() + hour + 1_000_000);
         assertThat(ended.disown(job.id(), another)).isTrue();
         assertThat(ended.disown(job.id(), piece)).isFalse();
         assertThat(ended.disown(open.id(), another)).isFalse();
@@ -122,12 +127,14 @@ class GcOrdersTest {
                         "",
                         Optional.empty()));
         long later = cluster.now() + 2 * 3_600_000_000L;
-        assertThat(StoreGcClients.ended(cluster.state(), later).disown(failed.id(), reported))
+        assertThat(
+                        StoreGcClients.endedJobPieces(cluster.state(), later)
+                                .disown(failed.id(), reported))
                 .isTrue();
-        assertThat(StoreGcClients.ended(cluster.state(), later).revoked()).isEmpty();
+        assertThat(StoreGcClients.endedJobPieces(cluster.state(), later).revoked()).isEmpty();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        EndedJobPieces ended = StoreGcClients.ended(cluster.state(), later);
+        EndedJobPieces ended = StoreGcClients.endedJobPieces(cluster.state(), later);
         assertThat(ended.revoked()).containsOnlyKeys(TestCluster.CRIT);
         assertThat(GcClient.revoked(ended))
                 .singleElement()
@@ -145,16 +152,17 @@ class GcOrdersTest {
         long minute = 60_000_000L;
         long now = job.endedMicros();
         StoreGcClients.UnknownJobs strangers = new StoreGcClients.UnknownJobs();
-        assertThat(strangers.over(cluster.state(), LOCAL_STORE, seen, now)).isEmpty();
-        assertThat(strangers.over(cluster.state(), LOCAL_STORE, seen, now + 10 * minute)).isEmpty();
-        assertThat(strangers.over(cluster.state(), DR_STORE, seen, now + 11 * minute))
+        assertThat(strangers.staleJobs(cluster.state(), LOCAL_STORE, seen, now)).isEmpty();
+        assertThat(strangers.staleJobs(cluster.state(), LOCAL_STORE, seen, now + 10 * minute))
+                .isEmpty();
+        assertThat(strangers.staleJobs(cluster.state(), DR_STORE, seen, now + 11 * minute))
                 .as("seen there just now")
                 .containsExactly(job.id());
-        assertThat(strangers.over(cluster.state(), LOCAL_STORE, seen, now + 11 * minute))
+        assertThat(strangers.staleJobs(cluster.state(), LOCAL_STORE, seen, now + 11 * minute))
                 .containsExactly(listing, job.id());
-        assertThat(strangers.over(cluster.state(), LOCAL_STORE, List.of(), now + 12 * minute))
+        assertThat(strangers.staleJobs(cluster.state(), LOCAL_STORE, List.of(), now + 12 * minute))
                 .isEmpty();
-        assertThat(strangers.over(cluster.state(), LOCAL_STORE, seen, now + 13 * minute))
+        assertThat(strangers.staleJobs(cluster.state(), LOCAL_STORE, seen, now + 13 * minute))
                 .as("it was gone meanwhile")
                 .containsExactly(job.id());
     }
@@ -164,13 +172,13 @@ class GcOrdersTest {
     @Test
     void aStoreLetsGoWhatItsCounterpartWasSeenToHold() {
         assertThat(letGo(LOCAL_STORE)).isEmpty();
-        assertThat(SurvivingCopyProof.concern(cluster.state(), Site.LOCAL)).isFalse();
+        assertThat(SurvivingCopyProof.isNeededAt(cluster.state(), Site.LOCAL)).isFalse();
         cluster.expireAt(Site.LOCAL, job);
-        assertThat(SurvivingCopyProof.concern(cluster.state(), Site.LOCAL)).isTrue();
-        assertThat(SurvivingCopyProof.concern(cluster.state(), Site.DR)).isFalse();
+        assertThat(SurvivingCopyProof.isNeededAt(cluster.state(), Site.LOCAL)).isTrue();
+        assertThat(SurvivingCopyProof.isNeededAt(cluster.state(), Site.DR)).isFalse();
         assertThat(letGo(LOCAL_STORE)).containsExactly(piece);
         assertThat(letGo(DR_STORE)).isEmpty();
-        assertThat(holdings().nowhere()).isZero();
+        assertThat(holdings().countMissingEverywhere()).isZero();
     }
 
     @Test
@@ -197,9 +205,9 @@ class GcOrdersTest {
         abandonDr();
         assertThat(letGo(LOCAL_STORE)).isEmpty();
         silent.add(DR_STORE);
-        assertThat(holdings().nowhere()).isZero();
+        assertThat(holdings().countMissingEverywhere()).isZero();
         holding.clear();
-        assertThat(holdings().nowhere()).isEqualTo(1);
+        assertThat(holdings().countMissingEverywhere()).isEqualTo(1);
     }
 
     private void abandonDr() {
@@ -213,9 +221,9 @@ class GcOrdersTest {
     void whatNoStoreHoldsIsCountedOnceAllHaveAnswered() {
         cluster.expireAt(Site.LOCAL, job);
         holding.clear();
-        assertThat(holdings().nowhere()).isEqualTo(1);
+        assertThat(holdings().countMissingEverywhere()).isEqualTo(1);
         silent.add(DR_STORE);
-        assertThat(holdings().nowhere()).isZero();
+        assertThat(holdings().countMissingEverywhere()).isZero();
     }
 
     @Test
@@ -241,10 +249,10 @@ class GcOrdersTest {
         private Runnable duringTheMark = () -> {};
 
         @Override
-        public Optional<StoreGcDriver.Known> ask() {
+        public Optional<StoreGcDriver.Known> gatherInputs() {
             return Optional.of(
                     holdings()
-                            .known(
+                            .toInputs(
                                     at(LOCAL_STORE),
                                     _ -> false,
                                     0,
@@ -272,7 +280,7 @@ class GcOrdersTest {
         /** The round after the second mark. */
         Local round() throws InterruptedException {
             Step step =
-                    GcScheduler.next(
+                    GcScheduler.nextStep(
                             10,
                             false,
                             false,
@@ -282,7 +290,7 @@ class GcOrdersTest {
                             Optional.of(9L),
                             Optional.empty());
             assertThat(step).isEqualTo(Step.SWEEP);
-            StoreGcDriver.give(step, false, this);
+            StoreGcDriver.execute(step, false, this);
             return this;
         }
     }
@@ -335,13 +343,13 @@ class GcOrdersTest {
         Local local = new Local();
         assertThat(local.round().did).containsExactly("sweep");
         local.did.clear();
-        StoreGcDriver.give(Step.MARK, false, local);
+        StoreGcDriver.execute(Step.MARK, false, local);
         assertThat(local.did).containsExactly("mark");
         local.did.clear();
-        StoreGcDriver.give(Step.MARK, true, local);
+        StoreGcDriver.execute(Step.MARK, true, local);
         assertThat(local.did).containsExactly("mark", "sweep");
         local.did.clear();
-        StoreGcDriver.give(Step.NOTHING, true, local);
+        StoreGcDriver.execute(Step.NOTHING, true, local);
         assertThat(local.did).isEmpty();
     }
 
@@ -351,24 +359,25 @@ class GcOrdersTest {
         JobRecord cut = cluster.backup(TestCluster.CRIT, 2);
         CatalogRow row =
                 new CatalogRow(
-                        JobPlanner.row(cluster.lookup(), cut, 1, Map.of()), TestCluster.chunkId(2));
+                        JobPlanner.catalogRow(cluster.lookup(), cut, 1, Map.of()),
+                        TestCluster.chunkId(2));
         List<CatalogPiece> listed = List.of(new CatalogPiece(row, Optional.empty()));
-        assertThat(OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed))
+        assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed))
                 .as("while it runs")
                 .isEmpty();
         cluster.end(cut, JobState.CANCELLED, "Interrupted");
 
-        OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed)
+        OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed)
                 .forEach(found ->
                         cluster.apply(
                                 new StateCommand.PieceRecovered(
                                         found, TestCluster.mbr().lineage())));
 
         assertThat(
-                        StoreGcClients.ended(cluster.state(), Long.MAX_VALUE)
+                        StoreGcClients.endedJobPieces(cluster.state(), Long.MAX_VALUE)
                                 .disown(cut.id(), row.header()))
                 .isFalse();
         assertThat(cluster.job(cut.id()).isUnprotectedPiece()).isTrue();
-        assertThat(OrphanCatalogRowAdopter.unrecorded(cluster.state(), listed)).isEmpty();
+        assertThat(OrphanCatalogRowAdopter.unrecordedJobs(cluster.state(), listed)).isEmpty();
     }
 }

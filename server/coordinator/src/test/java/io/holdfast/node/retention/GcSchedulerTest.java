@@ -17,7 +17,7 @@ class GcSchedulerTest {
     private static final long NOW = 1_000 * HOUR;
 
     private static Step next(List<Fossils> marks, Optional<Long> mark, Optional<Long> sweep) {
-        return GcScheduler.next(NOW, false, false, marks, GRACE, EVERY, mark, sweep);
+        return GcScheduler.nextStep(NOW, false, false, marks, GRACE, EVERY, mark, sweep);
     }
 
     @Test
@@ -32,7 +32,7 @@ class GcSchedulerTest {
     @Test
     void aStoreAtWorkIsLeftAlone() {
         assertThat(
-                        GcScheduler.next(
+                        GcScheduler.nextStep(
                                 NOW,
                                 true,
                                 false,
@@ -74,12 +74,12 @@ class GcSchedulerTest {
         List<Fossils> confirmed = List.of(new Fossils(NOW - 48 * HOUR, 0, true));
         assertThat(frozen(confirmed, NOW - HOUR)).isEqualTo(Step.NOTHING);
         assertThat(frozen(confirmed, NOW - 7 * HOUR)).isEqualTo(Step.MARK);
-        assertThat(GcScheduler.leavesRoom(GcState.MAX_RUNS - 2)).isTrue();
-        assertThat(GcScheduler.leavesRoom(GcState.MAX_RUNS - 1)).isFalse();
+        assertThat(GcScheduler.canMarkAgain(GcState.MAX_RUNS - 2)).isTrue();
+        assertThat(GcScheduler.canMarkAgain(GcState.MAX_RUNS - 1)).isFalse();
     }
 
     private static Step frozen(List<Fossils> marks, long mark) {
-        return GcScheduler.next(
+        return GcScheduler.nextStep(
                 NOW, false, true, marks, GRACE, EVERY, Optional.of(mark), Optional.empty());
     }
 }

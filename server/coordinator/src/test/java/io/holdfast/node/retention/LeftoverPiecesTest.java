@@ -79,7 +79,8 @@ class LeftoverPiecesTest {
     }
 
     private void aWeekLater() {
-        retention.endDue(Instant.now().plus(WEEK).plusSeconds(1).toEpochMilli() * 1_000);
+        retention.executePendingExpiries(
+                Instant.now().plus(WEEK).plusSeconds(1).toEpochMilli() * 1_000);
     }
 
     private static UUID name(Piece piece) {
@@ -87,17 +88,17 @@ class LeftoverPiecesTest {
     }
 
     private void collect() throws InterruptedException {
-        StateQueries lookup = StateQueries.in(log.state());
+        StateQueries lookup = StateQueries.of(log.state());
         TombstoneWriter tombstones = new TombstoneWriter(log, peers);
-        tombstones.bury(lookup, log.state().expiries());
+        tombstones.writeTombstones(lookup, log.state().expiries());
         StoreGcClients collectors = new StoreGcClients("l1", log, peers, InstantSource.system());
         GcStanding calm = GcStanding.newBuilder().setSettled(true).setRole("ACTIVE").build();
         for (StoreGcClients.Store store : StoreGcClients.stores(lookup)) {
             Set<ChunkId> expired =
                     new SurvivingCopyProof(lookup, List.of(), List.of())
-                            .known(
+                            .toInputs(
                                     store,
-                                    piece -> tombstones.isBuried(store.site(), piece),
+                                    piece -> tombstones.hasTombstone(store.site(), piece),
                                     0,
                                     calm)
                             .expired();
@@ -125,7 +126,7 @@ class LeftoverPiecesTest {
                 .containsExactlyInAnyOrder(name(left), name(takenBack), name(rebuilt), name(twin));
         collect();
         assertThat(all).as("within the week").allMatch(sites.local::holds);
-        var _ = retention.takeBack(new Requests.TakeBack(List.of(name(takenBack)), "ada", ""));
+        var _ = retention.undelete(new Requests.TakeBack(List.of(name(takenBack)), "ada", ""));
         sites.local.lists(rebuilt);
         aWeekLater();
         collect();
@@ -167,7 +168,7 @@ class LeftoverPiecesTest {
                         log::state,
                         peers,
                         Timing.REAL.with(Timing.Wait.CATALOG_SWEEP, Duration.ofDays(1)));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         sites.dr.stores(all).lists(all);
         assertThatThrownBy(this::expireClient)
                 .as("they are on their way")
@@ -182,14 +183,15 @@ class LeftoverPiecesTest {
                 .containsExactlyInAnyOrder(handedOver.id(), interrupted.id(), unheardOf.id());
         aWeekLater();
         assertThat(log.state().unprotectedPieces()).isEmpty();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         collect();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         collect();
         assertThat(all).noneMatch(sites.dr::holds);
         assertThat(sites.dr.catalog().list(CatalogFilter.all(), Optional.empty(), 9).pieces())
                 .isEmpty();
-        assertThat(CatalogResponses.pieces(peers, StateQueries.in(log.state())).whole()).isEmpty();
+        assertThat(CatalogResponses.pieces(peers, StateQueries.of(log.state())).requireAll())
+                .isEmpty();
     }
 
     @Test
@@ -204,7 +206,7 @@ class LeftoverPiecesTest {
 
     private void retentionOnDay(int day) throws InterruptedException {
         long now = TestCluster.START + day * 86_400 * TestCluster.SECOND;
-        retention.endDue(now);
+        retention.executePendingExpiries(now);
         var _ = retention.expireDue(now, true, (_, _, _) -> Set.of());
     }
 
@@ -217,19 +219,19 @@ class LeftoverPiecesTest {
         lead();
         retentionOnDay(500);
         retentionOnDay(1);
-        assertThat(retention.endings()).as("the policy keeps them again").isEmpty();
+        assertThat(retention.pendingExpiries()).as("the policy keeps them again").isEmpty();
 
         retentionOnDay(500);
-        assertThat(retention.endings())
+        assertThat(retention.pendingExpiries())
                 .extracting(EndingView::id)
                 .containsExactlyInAnyOrder(ended.id(), takenBack.id());
-        var _ = retention.takeBack(new Requests.TakeBack(List.of(takenBack.id()), "ada", ""));
+        var _ = retention.undelete(new Requests.TakeBack(List.of(takenBack.id()), "ada", ""));
         retentionOnDay(501);
 
         assertThat(log.state().expiries())
                 .extracting(ExpiredPiece::piece)
                 .containsExactly(ended.id());
         assertThat(retention.holds()).extracting(HoldView::piece).containsExactly(takenBack.id());
-        assertThat(retention.endings()).isEmpty();
+        assertThat(retention.pendingExpiries()).isEmpty();
     }
 }

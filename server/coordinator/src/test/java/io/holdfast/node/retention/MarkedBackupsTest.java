@@ -77,7 +77,7 @@ class MarkedBackupsTest {
                         .map(row ->
                                 new SiteRetentionPlan.Piece(
                                         row.piece(),
-                                        grouping.series(row),
+                                        grouping.seriesKey(row),
                                         row.backupTimeMicros(),
                                         policy,
                                         policy,
@@ -86,7 +86,7 @@ class MarkedBackupsTest {
                                         true,
                                         true,
                                         Set.of(),
-                                        grouping.of(row)))
+                                        grouping.countingOf(row)))
                         .toList();
         return SiteRetentionPlan.of(pieces, cluster.now(), true, Site.LOCAL).verdicts().stream()
                 .map(verdict ->
@@ -163,7 +163,11 @@ class MarkedBackupsTest {
     private void putIntoService(Site machine, int index) {
         cluster.apply(
                 MachinesInService.of(cluster.reread().state(), TestCluster.CRIT)
-                        .with(List.of("/data"), machine, rows.get(index).backupTimeMicros(), _ -> 0)
+                        .withMachineInService(
+                                List.of("/data"),
+                                machine,
+                                rows.get(index).backupTimeMicros(),
+                                _ -> 0)
                         .toCommand());
     }
 
@@ -173,7 +177,9 @@ class MarkedBackupsTest {
         suspect(5);
         judge(2, true);
         assertThat(shown()).isEqualTo("--g--sss");
-        assertThat(HealthChecks.of(BackupMarkHealthChecks.facts(cluster.lookup()), cluster.now()))
+        assertThat(
+                        HealthChecks.evaluate(
+                                BackupMarkHealthChecks.facts(cluster.lookup()), cluster.now()))
                 .singleElement()
                 .satisfies(need ->
                         assertThat(need.next()).isEqualTo("holdfast mark " + rows.get(5).piece()));
@@ -191,6 +197,6 @@ class MarkedBackupsTest {
     @Test
     void marksStayAsLongAsTheirClient() {
         suspect(0);
-        assertThat(OwnerPortalData.stale(cluster.state())).isEmpty();
+        assertThat(OwnerPortalData.orphanedNotes(cluster.state())).isEmpty();
     }
 }

@@ -36,7 +36,8 @@ class OrphanPieceFinderTest {
     }
 
     private List<StateCommand.Expiring> toEnd(PieceHeader... found) {
-        return OrphanPieceFinder.toEnd(List.of(found), cluster.state(), cluster.now(), "left");
+        return OrphanPieceFinder.expirableOrphans(
+                List.of(found), cluster.state(), cluster.now(), "left");
     }
 
     @Test
@@ -56,7 +57,7 @@ class OrphanPieceFinderTest {
     void whatTheLostSiteMayStillHandOverStays() {
         ClusterState forced = cluster.failover(new Epoch(2, Site.DR)).state();
         assertThat(
-                        OrphanPieceFinder.toEnd(
+                        OrphanPieceFinder.expirableOrphans(
                                 List.of(frame(TestCluster.jobId(7), false)),
                                 forced,
                                 cluster.now(),
@@ -69,9 +70,9 @@ class OrphanPieceFinderTest {
         cluster.apply(new StateCommand.Expire(toEnd(frame(TestCluster.jobId(7), false)), "ada"));
         List<ExpiredPiece> expiries = cluster.state().expiries();
         TombstoneWriter tombstones = new TombstoneWriter(null, null); // it must ask nobody
-        tombstones.bury(cluster.lookup(), expiries);
+        tombstones.writeTombstones(cluster.lookup(), expiries);
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
-            assertThat(tombstones.isBuried(site, expiries.getFirst().piece())).isTrue();
+            assertThat(tombstones.hasTombstone(site, expiries.getFirst().piece())).isTrue();
         }
     }
 }

@@ -21,7 +21,7 @@ class PostRecoveryExpiryPauseTest {
             lost.failover(new Epoch(2, Site.DR)).pass(Duration.ofDays(1));
 
     private boolean isPaused() {
-        return active.now() < PostRecoveryExpiryPause.until(active.state(), DELAY);
+        return active.now() < PostRecoveryExpiryPause.endMicros(active.state(), DELAY);
     }
 
     @Test

@@ -118,8 +118,9 @@ class RetentionServiceTest {
                                 Map.of(JobRecord.LACKS, "/data/b"))
                         .row()
                         .orElseThrow();
-        assertThat(RetentionService.series(next)).isEqualTo(RetentionService.series(whole));
-        assertThat(RetentionService.series(lacks)).isNotEqualTo(RetentionService.series(whole));
+        assertThat(RetentionService.seriesKey(next)).isEqualTo(RetentionService.seriesKey(whole));
+        assertThat(RetentionService.seriesKey(lacks))
+                .isNotEqualTo(RetentionService.seriesKey(whole));
         var unread =
                 cluster.complete(
                                 cluster.backup(TestCluster.CRIT, 4),
@@ -127,7 +128,8 @@ class RetentionServiceTest {
                                 Map.of(JobRecord.LEFT_OUT, "1"))
                         .row()
                         .orElseThrow();
-        assertThat(RetentionService.series(unread)).isNotEqualTo(RetentionService.series(whole));
+        assertThat(RetentionService.seriesKey(unread))
+                .isNotEqualTo(RetentionService.seriesKey(whole));
         var other =
                 cluster.complete(
                                 cluster.backup(TestCluster.CRIT, 5),
@@ -135,7 +137,8 @@ class RetentionServiceTest {
                                 Map.of("sources", "/data/a\n/data/b"))
                         .row()
                         .orElseThrow();
-        assertThat(RetentionService.series(other)).isNotEqualTo(RetentionService.series(whole));
+        assertThat(RetentionService.seriesKey(other))
+                .isNotEqualTo(RetentionService.seriesKey(whole));
     }
 
     @Test
@@ -170,19 +173,23 @@ class RetentionServiceTest {
                             .orElseThrow());
         }
         RetentionGrouping counting = new RetentionGrouping(cluster.lookup(), rows);
-        assertThat(counting.of(rows.getLast()).zone()).contains(ZoneId.of("Europe/Berlin"));
-        assertThat(counting.of(rows.getLast()).alsoFor())
+        assertThat(counting.countingOf(rows.getLast()).zone()).contains(ZoneId.of("Europe/Berlin"));
+        assertThat(counting.countingOf(rows.getLast()).alsoFor())
                 .containsExactlyInAnyOrder(
-                        RetentionService.series(rows.get(0)), RetentionService.series(rows.get(1)));
-        assertThat(counting.of(rows.get(4)).alsoFor()).isEmpty();
+                        RetentionService.seriesKey(rows.get(0)),
+                        RetentionService.seriesKey(rows.get(1)));
+        assertThat(counting.countingOf(rows.get(4)).alsoFor()).isEmpty();
 
         cluster.set(TestCluster.CRIT, Map.of("exclude", "in"));
-        assertThat(new RetentionGrouping(cluster.lookup(), rows).of(rows.getLast()).alsoFor())
-                .containsExactly(RetentionService.series(rows.get(0)));
+        assertThat(
+                        new RetentionGrouping(cluster.lookup(), rows)
+                                .countingOf(rows.getLast())
+                                .alsoFor())
+                .containsExactly(RetentionService.seriesKey(rows.get(0)));
     }
 
     private static String seriesOfImport(String field, String value) {
-        return RetentionService.series(
+        return RetentionService.seriesKey(
                 new CatalogRecord(
                         UUID.randomUUID(),
                         TestCluster.CRIT,

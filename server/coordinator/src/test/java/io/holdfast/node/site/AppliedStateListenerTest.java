@@ -16,10 +16,12 @@ class AppliedStateListenerTest {
 
     @Test
     void aLineageThatGoesOnIsNotHandedOver() {
-        assertThat(AppliedStateListener.handedOver(TestCluster.LOCAL_LINEAGE, ClusterState.empty()))
+        assertThat(
+                        AppliedStateListener.endingSwitchover(
+                                TestCluster.LOCAL_LINEAGE, ClusterState.empty()))
                 .isEmpty();
         assertThat(
-                        AppliedStateListener.handedOver(
+                        AppliedStateListener.endingSwitchover(
                                 TestCluster.LOCAL_LINEAGE, TestCluster.create().state()))
                 .isEmpty();
     }
@@ -29,17 +31,20 @@ class AppliedStateListenerTest {
     void aPlannedMoveNamesWhoGoesOnWhateverItsReasonSays() {
         ClusterState state =
                 TestCluster.create().switchover(DR, "failover drill coordinator=d9").state();
-        assertThat(AppliedStateListener.handedOver(TestCluster.LOCAL_LINEAGE, state))
+        assertThat(AppliedStateListener.endingSwitchover(TestCluster.LOCAL_LINEAGE, state))
                 .contains(new SiteEvent.SwitchoverApplied(DR, "d1"));
-        assertThat(ReturnedSiteViews.forced(state)).as("no site was given up").isEmpty();
+        assertThat(ReturnedSiteViews.lastForcedFailover(state))
+                .as("no site was given up")
+                .isEmpty();
     }
 
     @Test
     void aForcedChangeHandsNothingOver() {
         ClusterState state = TestCluster.create().failover(DR).state();
         UUID forked = state.epochs().getLast().change().lineage();
-        assertThat(AppliedStateListener.handedOver(forked, state)).isEmpty();
-        assertThat(AppliedStateListener.handedOver(TestCluster.LOCAL_LINEAGE, state)).isEmpty();
-        assertThat(ReturnedSiteViews.forced(state)).isPresent();
+        assertThat(AppliedStateListener.endingSwitchover(forked, state)).isEmpty();
+        assertThat(AppliedStateListener.endingSwitchover(TestCluster.LOCAL_LINEAGE, state))
+                .isEmpty();
+        assertThat(ReturnedSiteViews.lastForcedFailover(state)).isPresent();
     }
 }

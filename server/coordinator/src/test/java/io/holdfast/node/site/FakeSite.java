@@ -198,7 +198,7 @@ public final class FakeSite
     }
 
     @Override
-    public void use(UUID newLineage) {
+    public void useLineage(UUID newLineage) {
         lineage = newLineage;
     }
 
@@ -208,7 +208,7 @@ public final class FakeSite
     }
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
         return leads;
     }
 
@@ -244,7 +244,7 @@ public final class FakeSite
     }
 
     @Override
-    public void submitOnceLed(StateCommand command, UUID operation) {
+    public void submitAfterElection(StateCommand command, UUID operation) {
         submit(command, operation);
     }
 
@@ -263,7 +263,7 @@ public final class FakeSite
     }
 
     @Override
-    public List<PeerMonitor.PeerStatus> round() {
+    public List<PeerMonitor.PeerStatus> pollAll() {
         return all();
     }
 
@@ -281,7 +281,7 @@ public final class FakeSite
     }
 
     @Override
-    public List<PeerMonitor.PeerStatus> of(Site which) {
+    public List<PeerMonitor.PeerStatus> membersAt(Site which) {
         return all().stream()
                 .filter(s -> mbr.siteOf(s.node().id()).equals(Optional.of(which)))
                 .toList();
@@ -317,7 +317,7 @@ public final class FakeSite
     }
 
     @Override
-    public void prefer(UUID of, Site preferred) throws IOException {
+    public void transferLeadership(UUID of, Site preferred) throws IOException {
         did.add("prefer " + preferred.word());
         if (silent.getAndDecrement() > 0) {
             throw new IOException("nobody of " + preferred.word() + " has answered");
@@ -361,12 +361,12 @@ public final class FakeSite
     }
 
     @Override
-    public void allow(Epoch epoch) {
+    public void enable(Epoch epoch) {
         did.add("allow " + epoch);
     }
 
     @Override
-    public void forbid() {
+    public void disable() {
         did.add("forbid");
         onForbid.run();
     }
@@ -377,7 +377,7 @@ public final class FakeSite
     }
 
     @Override
-    public void watchReplication(SiteStateMachineDriver to) {
+    public void checkReplication(SiteStateMachineDriver to) {
         if (inTime) {
             to.post(new SiteEvent.PeerInTime());
         }
@@ -394,7 +394,7 @@ public final class FakeSite
     }
 
     @Override
-    public boolean isLevel() {
+    public boolean isInSync() {
         return level.getAsBoolean();
     }
 
@@ -410,7 +410,7 @@ public final class FakeSite
     }
 
     @Override
-    public boolean lagBounded() {
+    public boolean isLagBounded() {
         return lagBounded;
     }
 

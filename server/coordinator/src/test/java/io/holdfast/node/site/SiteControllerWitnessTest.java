@@ -94,7 +94,7 @@ class SiteControllerWitnessTest {
     }
 
     private static void majority(FakeSite of, long term) {
-        of.controller.majorityAt(System.nanoTime());
+        of.controller.renewLease(System.nanoTime());
         of.controller.post(new SiteEvent.RaftMajority(term, 0));
     }
 
@@ -122,7 +122,7 @@ class SiteControllerWitnessTest {
         local.controller.post(new SiteEvent.RaftMajority(4, 0));
         FakeSite.eventually("services", () -> local.did.contains("allow 1.local"));
         assertThat(local.controller.mayCommand()).isFalse();
-        assertThat(local.controller.serves()).isFalse();
+        assertThat(local.controller.isServing()).isFalse();
     }
 
     @Test
@@ -178,13 +178,13 @@ class SiteControllerWitnessTest {
         FakeSite.eventually(
                 "it hears of local",
                 () -> witness.controller.state().group().heard().containsKey("l1"));
-        assertThat(witness.controller.witnessAsked("d1", Set.of("l1"), 5, 1)).isFalse();
+        assertThat(witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 1)).isFalse();
         witness.isSilent("l1");
         FakeSite.eventually(
                 "local is lost",
                 () -> {
                     try {
-                        return witness.controller.witnessAsked("d1", Set.of("l1"), 5, 2);
+                        return witness.controller.handleWitnessQuery("d1", Set.of("l1"), 5, 2);
                     } catch (IOException e) {
                         throw new java.io.UncheckedIOException(e);
                     }

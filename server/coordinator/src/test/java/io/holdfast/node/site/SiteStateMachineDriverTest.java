@@ -94,7 +94,7 @@ class SiteStateMachineDriverTest {
                         "replication ASYNC");
         assertThat(SiteRoleFile.read(dr.roleFile))
                 .contains(new SiteRoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(TAKEN)));
-        assertThat(dr.controller.serves()).isTrue();
+        assertThat(dr.controller.isServing()).isTrue();
     }
 
     @Test
@@ -217,7 +217,7 @@ class SiteStateMachineDriverTest {
         assertThat(SiteWaitWaiver.of(cluster.state(), Site.LOCAL)).isEmpty();
         TestCluster taken = cluster.failover(TAKEN);
         assertThat(SiteWaitWaiver.of(taken.state(), Site.DR))
-                .hasValueSatisfying(g -> assertThat(g.who()).isEqualTo("ada"));
+                .hasValueSatisfying(g -> assertThat(g.operator()).isEqualTo("ada"));
         assertThat(SiteWaitWaiver.of(taken.state(), Site.LOCAL)).isEmpty();
         ReplicationStatus level = new ReplicationStatus(ReplicationStatus.Mode.SYNC, 1, 0);
         taken.apply(new StateCommand.ReplStateChange(level));
@@ -252,7 +252,7 @@ class SiteStateMachineDriverTest {
                 CompletableFuture.supplyAsync(() -> local.controller.failover(forced));
         FakeSite.eventually(
                 "the failover has begun",
-                () -> local.controller.move(forced.operation()).isPresent());
+                () -> local.controller.switchProgress(forced.operation()).isPresent());
         released.complete(null);
         assertThat(done.get(30, TimeUnit.SECONDS).epoch()).isEqualTo("3.local");
     }
@@ -288,13 +288,13 @@ class SiteStateMachineDriverTest {
         PendingSwitchover drain =
                 new PendingSwitchover(
                         Site.DR, ChronoUnit.MICROS.between(Instant.EPOCH, began), "", "", 0);
-        assertThat(SwitchoverDrain.isLeftBehind(drain, began.plusSeconds(200))).isFalse();
-        assertThat(SwitchoverDrain.isLeftBehind(drain, began.plusSeconds(301))).isTrue();
+        assertThat(SwitchoverDrain.isStale(drain, began.plusSeconds(200))).isFalse();
+        assertThat(SwitchoverDrain.isStale(drain, began.plusSeconds(301))).isTrue();
         PendingSwitchover longer =
                 new PendingSwitchover(
                         Site.DR, drain.sinceMicros(), "", "", Duration.ofHours(1).toMillis());
-        assertThat(SwitchoverDrain.isLeftBehind(longer, began.plusSeconds(301))).isFalse();
-        assertThat(SwitchoverDrain.isLeftBehind(longer, began.plusSeconds(3601))).isTrue();
+        assertThat(SwitchoverDrain.isStale(longer, began.plusSeconds(301))).isFalse();
+        assertThat(SwitchoverDrain.isStale(longer, began.plusSeconds(3601))).isTrue();
     }
 
     /** What runs when the drain's time is over is stopped, and the move goes on. */
@@ -361,7 +361,7 @@ class SiteStateMachineDriverTest {
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         cluster.apply(cluster.revocation(TestCluster.NONCRIT));
-        assertThat(SwitchoverDrain.waitsFor(cluster.state()))
+        assertThat(SwitchoverDrain.describeBacklog(cluster.state()))
                 .contains("while a node is unreachable", "2 of client noncrit");
     }
 
@@ -422,19 +422,19 @@ class SiteStateMachineDriverTest {
         FakeSite local = inSync();
         local.protectsAtOnce = false;
         UUID operation = UUID.randomUUID();
-        assertThat(local.controller.move(operation)).isEmpty();
+        assertThat(local.controller.switchProgress(operation)).isEmpty();
         CompletableFuture<SwitchoverView> move = movePastItsBarrier(local, operation);
-        MoveView under = local.controller.move(operation).orElseThrow();
+        MoveView under = local.controller.switchProgress(operation).orElseThrow();
         assertThat(under.operation()).isEqualTo(operation);
         assertThat(under.steps().stream().map(StepView::name))
                 .startsWith("pre-flight", "drain", "barrier")
                 .doesNotContain("activate");
         assertThat(under.doing()).isEqualTo("commits the change of active site");
-        assertThat(local.controller.move(UUID.randomUUID())).isEmpty();
+        assertThat(local.controller.switchProgress(UUID.randomUUID())).isEmpty();
         local.answers("d1", SiteRole.ACTIVE, TAKEN, TAKEN, true);
         List<StepView> all = move.get(30, TimeUnit.SECONDS).steps();
         assertThat(all).startsWith(under.steps().toArray(StepView[]::new));
-        assertThat(local.controller.move(operation).map(MoveView::steps)).contains(all);
+        assertThat(local.controller.switchProgress(operation).map(MoveView::steps)).contains(all);
     }
 
     /** Begins a planned move to DR and waits for its last entry. */
@@ -485,7 +485,7 @@ class SiteStateMachineDriverTest {
         local.awaitRole(SiteRole.FENCED);
         FakeSite.eventually("it has promised", () -> local.did.contains("promise 2.dr"));
         assertThat(local.did).containsSubsequence("forbid", "promise 2.dr");
-        assertThat(local.controller.serves()).isFalse();
+        assertThat(local.controller.isServing()).isFalse();
         assertThat(local.guard.max()).isEqualTo(TAKEN);
     }
 
@@ -495,7 +495,7 @@ class SiteStateMachineDriverTest {
         FakeSite local = inSync();
         local.inTime = false;
         local.did.clear();
-        local.controller.higherEpochSeen(Epoch.parse("900.dr"));
+        local.controller.onHigherEpoch(Epoch.parse("900.dr"));
         local.controller.post(new SiteEvent.RaftLeading(7));
         FakeSite.eventually("both are heard", () -> local.did.contains("replication ASYNC"));
         assertThat(local.controller.state().role()).isEqualTo(SiteRole.ACTIVE);

@@ -136,11 +136,11 @@ class SiteSwitchStepsTest {
     @Test
     void aMemberThatWaitsForItsSeedShowsTheLineageBefore() throws Exception {
         seedFirst();
-        assertThat(actions.closedState()).as("an open lineage has it").isEmpty();
+        assertThat(actions.lastClosedState()).as("an open lineage has it").isEmpty();
         actions.closeLineages(NEXT);
-        ClusterState left = actions.closedState().orElseThrow();
+        ClusterState left = actions.lastClosedState().orElseThrow();
         raft.joinLineage(new RaftGroupSpec(NEXT, List.of(raft.self(true, 1))));
-        assertThat(actions.closedState().orElseThrow().hash()).isEqualTo(left.hash());
+        assertThat(actions.lastClosedState().orElseThrow().hash()).isEqualTo(left.hash());
         assertThat(left.isSeeded()).isTrue();
         assertThat(actions.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
         assertThat(actions.newestTail().lineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);
@@ -211,7 +211,7 @@ class SiteSwitchStepsTest {
         Epoch third = new Epoch(3, Site.LOCAL);
         new SiteRoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE)
                 .write(temp.resolve("role.json"));
-        actions.reopens(TestCluster.LOCAL_LINEAGE);
+        actions.prepareReopen(TestCluster.LOCAL_LINEAGE);
         raft.joinLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.self(true, 1))));
         LogTail back = actions.newestTail();
         assertThat(back.lineage()).isEqualTo(TestCluster.LOCAL_LINEAGE);
@@ -225,7 +225,7 @@ class SiteSwitchStepsTest {
     void aMemberWithoutARecordIsNotRead() throws Exception {
         SiteDependencies.Steps.Logs none = actions.readTails(SECOND, Set.of("d1"));
         assertThat(none.members()).isEmpty();
-        assertThat(none.text())
+        assertThat(none.summary())
                 .contains("d1 not read: ")
                 .contains("has no complete copy of the cluster state");
     }
@@ -238,7 +238,7 @@ class SiteSwitchStepsTest {
         SiteSwitchSteps restarted = actions();
         SiteDependencies.Steps.Logs none = restarted.readTails(SECOND, Set.of("d1"));
         assertThat(none.members()).isEmpty();
-        assertThat(none.text()).contains("Node d1 has lost its log");
+        assertThat(none.summary()).contains("Node d1 has lost its log");
         assertThat(restarted.newestTail().key()).as("it has one").isPresent();
         admission.admit();
         assertThat(restarted.readTails(SECOND, Set.of("d1")).members()).containsExactly("d1");
@@ -250,7 +250,7 @@ class SiteSwitchStepsTest {
     void whatWasReadForAnEpochStays() throws Exception {
         seedFirst();
         SiteDependencies.Steps.Logs first = actions.readTails(SECOND, Set.of("d1"));
-        assertThat(first.newest()).isEqualTo(TestCluster.FIRST);
+        assertThat(first.newestEpoch()).isEqualTo(TestCluster.FIRST);
         actions.closeLineages(NEXT);
         assertThat(actions.readTails(SECOND, Set.of())).isEqualTo(first);
         assertThat(actions.readTails(new Epoch(3, Site.DR), Set.of()).members()).isEmpty();

@@ -33,8 +33,9 @@ class SurvivorSimulation {
     private static final Instant NIGHTLY = Instant.parse("2023-11-15T02:30:00Z");
     private static final int CLIENTS = 6;
     private static final int STEP_SECONDS = 5;
-    private static final long ADMITTED = SurvivorProbes.INTERVAL.toSeconds() + 2 * STEP_SECONDS;
-    private static final long SUSPENDED = ADMITTED + SurvivorProbes.GRACE.toSeconds();
+    private static final long ADMITTED =
+            SurvivorProbes.PROBE_INTERVAL.toSeconds() + 2 * STEP_SECONDS;
+    private static final long SUSPENDED = ADMITTED + SurvivorProbes.SUSPEND_TIMEOUT.toSeconds();
 
     private static final class Machine {
         final UUID id;
@@ -91,7 +92,7 @@ class SurvivorSimulation {
                 disturb(random);
             }
             probe();
-            scheduler.round();
+            scheduler.runOnce();
             machines.values().forEach(this::check);
         }
         machines.values().stream()
@@ -149,7 +150,7 @@ class SurvivorSimulation {
 
     private void activate(Site site) {
         cluster = cluster.failover(cluster.state().epoch().successor(site));
-        cluster.apply(cluster.lookup().suspensions(site));
+        cluster.apply(cluster.lookup().suspensionCommand(site));
     }
 
     private void restartClocks() {
@@ -159,29 +160,29 @@ class SurvivorSimulation {
     private void probe() {
         machines.values().forEach(machine -> machine.wasAliveInEpoch |= machine.alive);
         StateQueries lookup = cluster.lookup();
-        for (StateQueries.Client client : probes.due(lookup, nanos())) {
+        for (StateQueries.Client client : probes.dueClients(lookup, nanos())) {
             Machine machine = machines.get(client.id());
             probes.record(
                     client, lookup.state().epoch(), machine != null && machine.alive, nanos());
         }
         Set<UUID> survivors = probes.survivors(lookup, nanos());
         if (!survivors.equals(lookup.state().survivors())) {
-            cluster.apply(lookup.assuming(survivors).suspensions(Site.DR));
+            cluster.apply(lookup.withSurvivors(survivors).suspensionCommand(Site.DR));
             assertThat(cluster.reread().state().survivors()).isEqualTo(survivors);
         }
     }
 
     private void backUp(Requests.Backup request) {
         StateQueries.Client client = cluster.lookup().client(request.client());
-        assertThat(cluster.lookup().suspension(client, Site.DR)).isEmpty();
+        assertThat(cluster.lookup().suspensionReason(client, Site.DR)).isEmpty();
         backedUp.add(client.id());
     }
 
     private void check(Machine machine) {
         StateQueries lookup = cluster.lookup();
         Optional<String> dialled =
-                lookup.now(Endpoint.parse(machine.address)).map(Endpoint::toString);
-        assertThat(lookup.suspension(lookup.client(machine.name), Site.DR).isPresent())
+                lookup.currentAddress(Endpoint.parse(machine.address)).map(Endpoint::toString);
+        assertThat(lookup.suspensionReason(lookup.client(machine.name), Site.DR).isPresent())
                 .isEqualTo(dialled.isEmpty());
         long unchanged = seconds - machine.unchangedSince;
         if (machine.hasStandIn) {

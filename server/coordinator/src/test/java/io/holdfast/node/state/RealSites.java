@@ -199,7 +199,7 @@ public final class RealSites implements AutoCloseable {
                                 .service(
                                         new PoolService(
                                                 store,
-                                                member.leveller(),
+                                                member.rebalancer(),
                                                 Map::of,
                                                 new RequestContextCheck(
                                                         TestCluster.CLUSTER, guard, UNHEARD)),
@@ -210,7 +210,7 @@ public final class RealSites implements AutoCloseable {
         PiecePresenceCheck gate =
                 header ->
                         store.holds(header)
-                                || RetentionService.isListedWithout(
+                                || RetentionService.acceptsRowWithoutPiece(
                                         log.state(),
                                         header,
                                         site,
@@ -229,14 +229,14 @@ public final class RealSites implements AutoCloseable {
 
     /** A piece that a job could commit; another one each time. */
     public Piece piece(JobRecord job) {
-        return piece(job.id(), JobPlanner.row(cluster.lookup(), job, 1000, Map.of()));
+        return piece(job.id(), JobPlanner.catalogRow(cluster.lookup(), job, 1000, Map.of()));
     }
 
     /** One of a job that the record does not have. */
     public Piece ofNoJob(UUID client, int number) {
         TestCluster other = cluster.failover(new Epoch(9, Site.LOCAL));
         JobRecord job = other.backup(client, number);
-        return piece(job.id(), JobPlanner.row(other.lookup(), job, 1000, Map.of()));
+        return piece(job.id(), JobPlanner.catalogRow(other.lookup(), job, 1000, Map.of()));
     }
 
     public static Piece piece(UUID job, CatalogRecord row) {
@@ -298,7 +298,7 @@ public final class RealSites implements AutoCloseable {
                         _ -> {},
                         UNHEARD,
                         MixedVersionGuard.NONE);
-        FakeSite.eventually("a leader", log::leads);
+        FakeSite.eventually("a leader", log::isLeader);
         FakeSite.eventually("the record", () -> isSeeded(raft, change));
         return log;
     }

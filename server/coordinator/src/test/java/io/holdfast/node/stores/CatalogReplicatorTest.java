@@ -169,26 +169,26 @@ class CatalogReplicatorTest {
     void aDatabaseThatReplacesALostOneHasEverything() throws Exception {
         Served lost = local("main", 1);
         lost.record(row(1, "main"), row(2, "main"));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         dr.record(row(3, "main"));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(lost.pieces()).containsExactly(piece(3), piece(2), piece(1));
 
         // As when its configuration names another database, or its disk was lost. One piece is
         // healed yet.
         missing.add(row(2, "main").header());
         Served other = local("main", 1);
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
         assertThat(other.pieces()).containsExactly(piece(3), piece(1));
         assertThat(other.database().status().follows(dr.database().status())).isFalse();
         missing.clear();
         pump = pumpOfANewLeader();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(other.pieces()).containsExactly(piece(3), piece(2), piece(1));
         assertThat(dr.pieces()).hasSize(3);
         dr.record(row(4, "main"));
         other.record(row(5, "main"));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(other.pieces()).isEqualTo(dr.pieces()).hasSize(5);
     }
 
@@ -218,7 +218,7 @@ class CatalogReplicatorTest {
         Served alone = catalog(LOCAL, "l1");
         cluster.put(
                 new CatalogResource("main", alone.endpoint(), false).toResource(new UUID(0xca, 1)));
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
         assertThat(alone.pieces()).containsExactly(kept.row().orElseThrow().piece());
     }
 
@@ -228,7 +228,7 @@ class CatalogReplicatorTest {
         cluster.complete(cluster.backup(TestCluster.CRIT, 2));
         dr = new Served(dr.database(), Endpoint.of(DR, 1));
         Served fresh = local("main", 1);
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
         assertThat(fresh.pieces()).hasSize(2);
     }
 
@@ -240,14 +240,17 @@ class CatalogReplicatorTest {
         CatalogRow unheardOf = row(7, "main");
         missing.addAll(List.of(overtaken.header(), unheardOf.header()));
         Served main = local("main", 1);
-        var _ = pump.round();
+        var _ = pump.runOnce();
         main.record(overtaken, unheardOf, row(8, "main"));
 
-        var _ = pump.round();
-        assertThat(pump.round()).isFalse();
+        var _ = pump.runOnce();
+        assertThat(pump.runOnce()).isFalse();
 
         assertThat(dr.pieces()).containsExactly(piece(8));
-        assertThat(pump.setAside()).singleElement().asString().contains(piece(7).toString());
+        assertThat(pump.deferredRowMessages())
+                .singleElement()
+                .asString()
+                .contains(piece(7).toString());
     }
 
     /** It may have written more than DR will ever take. */
@@ -258,13 +261,13 @@ class CatalogReplicatorTest {
                 new CatalogRow(flood.row().orElseThrow(), flood.pieceHeader().orElseThrow());
         missing.add(row.header());
         Served main = local("main", 1);
-        var _ = pump.round();
+        var _ = pump.runOnce();
         main.record(row, row(8, "main"));
-        var _ = pump.round();
-        assertThat(pump.round()).isFalse();
+        var _ = pump.runOnce();
+        assertThat(pump.runOnce()).isFalse();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(cluster.state().unprotectedPieces()).containsExactly(flood);
         cluster.switchover(new Epoch(2, Site.DR));
 
@@ -278,18 +281,18 @@ class CatalogReplicatorTest {
         CatalogRow flood = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         missing.add(flood.header());
         Served main = local("main", 1);
-        var _ = pump.round();
+        var _ = pump.runOnce();
         main.record(row(8, "main"), flood);
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
 
         missing.add(row(9, "main").header());
         main.record(row(9, "main", TestCluster.NONCRIT));
-        assertThat(pump.round()).as("another's row behind it").isFalse();
+        assertThat(pump.runOnce()).as("another's row behind it").isFalse();
         missing.clear();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(dr.pieces()).contains(flood.piece(), piece(9));
     }
 
@@ -307,19 +310,19 @@ class CatalogReplicatorTest {
         UUID expired = rowOf(expires).piece();
         Served main = local("main", 1);
         main.record(arrives, rowOf(expires), row(8, "main"));
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
 
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         pump = pumpOfANewLeader();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         main.record(row(9, "main", TestCluster.NONCRIT));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(dr.pieces()).containsExactly(piece(9), piece(8));
 
         missing.remove(arrives.header());
         cluster.expire(expires);
         var _ = main.database().forget(TestCluster.FIRST, expired, "expired");
-        assertThat(pumpOfANewLeader().round()).isTrue();
+        assertThat(pumpOfANewLeader().runOnce()).isTrue();
         assertThat(dr.pieces()).contains(arrives.piece());
         assertThat(dr.database().get(expired).orElseThrow().forgotten())
                 .as("or its expiry never ends")
@@ -330,18 +333,18 @@ class CatalogReplicatorTest {
     void aNewDatabaseWaitsForWhatIsShownProtected_alsoOfARevokedClient() throws Exception {
         local("main", 1).record(rowOf(cluster.markProtected(flood(1))));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
     }
 
     @Test
     void aTombstoneWaitsForNoRow() throws Exception {
         Served main = local("main", 1);
         main.record(row(8, "main", TestCluster.NONCRIT));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         main.record(rowOf(flood(1)));
         var _ = main.database().forget(TestCluster.FIRST, piece(8), "expired");
 
-        assertThat(pump.round()).as("the row is set aside, and awaited").isFalse();
+        assertThat(pump.runOnce()).as("the row is set aside, and awaited").isFalse();
 
         assertThat(dr.pieces()).isEmpty();
     }
@@ -350,40 +353,40 @@ class CatalogReplicatorTest {
     void aRevokedClientsRowIsNotAwaitedBeforeThoseOfAnotherCatalog() throws Exception {
         local("main", 1);
         local("second", 3);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         dr.record(rowOf(flood(1)), row(8, "second", TestCluster.NONCRIT));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        var _ = pump.round();
-        assertThat(pump.round()).isTrue();
+        var _ = pump.runOnce();
+        assertThat(pump.runOnce()).isTrue();
     }
 
     /** The site that was cut off had written the row, and not the end of the job. */
     @Test
     void aRowWithoutAPieceInTheClusterStateIsNotAwaited() throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         JobRecord open = cluster.backup(TestCluster.CRIT, 1);
         CatalogRow row =
                 new CatalogRow(
-                        JobPlanner.row(cluster.lookup(), open, 1000, Map.of()),
+                        JobPlanner.catalogRow(cluster.lookup(), open, 1000, Map.of()),
                         TestCluster.chunkId(1));
         missing.add(row.header());
         main.record(row);
-        assertThat(pump.round()).isFalse();
+        assertThat(pump.runOnce()).isFalse();
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
     }
 
     /** It was enrolled anew. */
     @Test
     void aGoodRowBehindManyOfTheSameClientIsTaken() throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         unshipped(main, "main", 1_000, 60);
         main.record(row(1, "main", TestCluster.NONCRIT));
-        var _ = pump.round();
+        var _ = pump.runOnce();
 
-        var _ = pumpOfANewLeader().round();
+        var _ = pumpOfANewLeader().runOnce();
 
         assertThat(dr.pieces()).containsExactly(piece(1));
     }
@@ -392,7 +395,7 @@ class CatalogReplicatorTest {
     @Test
     void aFewLongRowsHoldUpNoOther() throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         Map<String, String> fields = new TreeMap<>();
         IntStream.range(0, 10).forEach(n -> fields.put("f" + n, "\u20ac".repeat(4_000)));
         for (int n = 100; n < 140; n++) {
@@ -402,7 +405,7 @@ class CatalogReplicatorTest {
         }
         main.record(row(1, "main"));
 
-        var _ = pump.round();
+        var _ = pump.runOnce();
 
         assertThat(dr.pieces()).containsExactly(piece(1));
     }
@@ -412,9 +415,9 @@ class CatalogReplicatorTest {
         Served main = local("main", 1);
         Served second = local("second", 3);
         main.record(row(1, "main"));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         dr.record(row(2, "main"), row(3, "second"));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(main.pieces()).containsExactly(piece(2), piece(1));
         assertThat(second.pieces()).containsExactly(piece(3));
         assertThat(dr.pieces()).hasSize(3);
@@ -461,19 +464,20 @@ class CatalogReplicatorTest {
         CatalogRow after = rowOf(cluster.complete(cluster.backup(TestCluster.CRIT, 2)));
         old.record(rowOf(before));
         main.record(after);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(old.pieces()).containsExactly(rowOf(before).piece());
         for (Site site : List.of(Site.LOCAL, Site.DR)) {
             assertThat(
                             new MergedCatalogReader(peers(), cluster.lookup(), site)
-                                    .whole(CatalogFilter.all().ofClient(TestCluster.CRIT), 9))
+                                    .newestFromAll(
+                                            CatalogFilter.all().ofClient(TestCluster.CRIT), 9))
                     .containsExactly(after, rowOf(before));
         }
 
         UUID piece = rowOf(before).piece();
         cluster.expire(before);
         var _ = old.database().forget(TestCluster.FIRST, piece, "expired");
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         assertThat(isNeeded("old")).as("while the stores hold the piece").isTrue();
 
         cluster.apply(new StateCommand.ExpirySettled(List.of(piece)));
@@ -518,20 +522,22 @@ class CatalogReplicatorTest {
         NodeRpcClients peers = peers();
         MergedCatalogReader all = new MergedCatalogReader(peers, cluster.lookup(), Site.LOCAL);
 
-        MergedCatalogReader.Rows known = all.known(CatalogFilter.all(), 10);
+        MergedCatalogReader.Rows known = all.newestAvailable(CatalogFilter.all(), 10);
 
         assertThat(known.rows())
                 .extracting(CatalogRow::piece)
                 .containsExactly(unshipped.piece(), piece(2), piece(1));
-        assertThat(known.silent())
+        assertThat(known.unreachable())
                 .singleElement()
                 .satisfies(one -> {
                     assertThat(one.catalog()).isEqualTo("main");
                     assertThat(one.standIn()).isEqualTo("dr");
                 });
-        assertThat(all.known(CatalogFilter.all().ofClient(TestCluster.NONCRIT), 10).rows())
+        assertThat(
+                        all.newestAvailable(CatalogFilter.all().ofClient(TestCluster.NONCRIT), 10)
+                                .rows())
                 .isEmpty();
-        assertThatThrownBy(() -> all.whole(CatalogFilter.all(), 10))
+        assertThatThrownBy(() -> all.newestFromAll(CatalogFilter.all(), 10))
                 .hasMessageContaining("did not answer");
         assertThat(peers.catalogRow(cluster.lookup(), piece(2))).isEqualTo(row(2, "main"));
         assertThat(peers.catalogRow(cluster.lookup(), unshipped.piece())).isEqualTo(unshipped);
@@ -540,8 +546,8 @@ class CatalogReplicatorTest {
         assertThat(all.isNeeded(cluster.lookup().catalogs().getFirst()))
                 .as("as DR tells of main")
                 .isTrue();
-        assertThat(pump.round()).isFalse();
-        assertThat(pump.silent()).containsExactly(Endpoint.of(LOCAL, 1));
+        assertThat(pump.runOnce()).isFalse();
+        assertThat(pump.unreachableCatalogs()).containsExactly(Endpoint.of(LOCAL, 1));
     }
 
     @Test
@@ -550,7 +556,7 @@ class CatalogReplicatorTest {
         dr.record(row(1, "main"));
         Served next = local("main", 1);
 
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
 
         assertThat(next.pieces()).containsExactly(unshipped.piece(), piece(1));
         assertThat(dr.pieces()).isEqualTo(next.pieces());
@@ -567,7 +573,7 @@ class CatalogReplicatorTest {
         main.record(new CatalogRow(ending.row().get(), ending.pieceHeader().orElseThrow()));
         var _ = main.database().forget(TestCluster.FIRST, underWay, "expired");
         for (int i = 0; i < 3; i++) {
-            assertThat(pump.round()).isTrue();
+            assertThat(pump.runOnce()).isTrue();
         }
         for (CatalogDatabase database : List.of(main.database(), dr.database())) {
             assertThat(database.get(piece(1))).isEmpty();
@@ -577,25 +583,25 @@ class CatalogReplicatorTest {
         }
         // And a third database that has to begin anew is not at a loss.
         assertThat(local("main", 1).pieces()).isEmpty();
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
     }
 
     /** A stolen client commits two pieces in one job, and a recovery takes the one that it did not report. */
     @Test
     void twoRowsOfOnePieceAreToldAndHoldUpNobody() throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         main.record(row(1, "main"));
         dr.record(new CatalogRow(row(1, "main").record(), row(9, "main").header()));
-        var _ = pump.round();
+        var _ = pump.runOnce();
 
-        assertThat(pump.round()).isTrue();
-        assertThat(pump.setAside()).hasSize(2);
+        assertThat(pump.runOnce()).isTrue();
+        assertThat(pump.deferredRowMessages()).hasSize(2);
 
         missing.add(row(2, "main").header());
         main.record(row(2, "main"), row(3, "main"));
-        var _ = pump.round();
-        assertThat(pump.round()).as("a row that DR lacks").isFalse();
+        var _ = pump.runOnce();
+        assertThat(pump.runOnce()).as("a row that DR lacks").isFalse();
     }
 
     /** Rows of a stolen client, whose pieces the other site does not get for weeks. */
@@ -612,11 +618,11 @@ class CatalogReplicatorTest {
     @ValueSource(ints = {60, 600})
     void manyRowsOfOneClientHoldUpNoOther(int rows) throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         unshipped(main, "main", 1_000, rows);
         main.record(row(1, "main"));
 
-        var _ = pump.round();
+        var _ = pump.runOnce();
 
         assertThat(dr.pieces()).containsExactly(piece(1));
     }
@@ -627,14 +633,14 @@ class CatalogReplicatorTest {
         Served main = local("main", 1);
         List<CatalogRow> old = IntStream.range(100, 600).mapToObj(n -> row(n, "main")).toList();
         var _ = main.database().rebuildFrom(TestCluster.FIRST, old.stream());
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         unshipped(main, "main", 1_000, 1);
         for (CatalogRow row : old) {
             var _ = main.database().forget(TestCluster.FIRST, row.piece(), "expired");
         }
         main.record(row(1, "main"));
 
-        var _ = pump.round();
+        var _ = pump.runOnce();
 
         assertThat(dr.pieces()).containsExactly(piece(1));
     }
@@ -644,7 +650,7 @@ class CatalogReplicatorTest {
         for (int n = 0; n < 3; n++) {
             unshipped(at, catalog, 1_000 + 40 * n, 40);
             at.record(row(10 + n, catalog));
-            var _ = pump.round();
+            var _ = pump.runOnce();
         }
     }
 
@@ -652,7 +658,7 @@ class CatalogReplicatorTest {
     private void overtaken(Served at, String catalog) throws Exception {
         missing.add(row(1, catalog).header());
         at.record(row(1, catalog), row(2, catalog));
-        var _ = pump.round();
+        var _ = pump.runOnce();
         assertThat(dr.pieces()).contains(piece(2)).doesNotContain(piece(1));
         missing.remove(row(1, catalog).header());
     }
@@ -660,11 +666,11 @@ class CatalogReplicatorTest {
     @Test
     void aRowIsTriedAgainHoweverManyOfAnotherClientAreAside() throws Exception {
         Served main = local("main", 1);
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         crowd(main, "main");
         overtaken(main, "main");
 
-        var _ = pumpOfANewLeader().round();
+        var _ = pumpOfANewLeader().runOnce();
 
         assertThat(dr.pieces()).contains(piece(1));
     }
@@ -673,7 +679,7 @@ class CatalogReplicatorTest {
     @Test
     void aRowIsRetriedHoweverManyOfAnotherCatalogAreDeferred() throws Exception {
         Map<String, Served> both = Map.of("main", local("main", 1), "second", local("second", 3));
-        assertThat(pump.round()).isTrue();
+        assertThat(pump.runOnce()).isTrue();
         Map<String, String> byKey = new TreeMap<>();
         for (var one : both.entrySet()) {
             byKey.put(one.getValue().database().status().database().toString(), one.getKey());
@@ -682,7 +688,7 @@ class CatalogReplicatorTest {
         crowd(both.get(names.getFirst()), names.getFirst());
         overtaken(both.get(names.getLast()), names.getLast());
 
-        var _ = pumpOfANewLeader().round();
+        var _ = pumpOfANewLeader().runOnce();
 
         assertThat(dr.pieces()).contains(piece(1));
     }

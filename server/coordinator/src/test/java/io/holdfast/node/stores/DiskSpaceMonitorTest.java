@@ -15,22 +15,30 @@ class DiskSpaceMonitorTest {
 
     @Test
     void aDiskIsFullWhenItGoesOnLikeThat() {
-        assertThat(DiskSpaceMonitor.fullMicros(new Sample(0, 500), new Sample(2 * DAY, 300)))
+        assertThat(
+                        DiskSpaceMonitor.forecastFullMicros(
+                                new Sample(0, 500), new Sample(2 * DAY, 300)))
                 .isEqualTo(5 * DAY);
-        assertThat(DiskSpaceMonitor.fullMicros(new Sample(0, 500), new Sample(2 * DAY, 0)))
+        assertThat(DiskSpaceMonitor.forecastFullMicros(new Sample(0, 500), new Sample(2 * DAY, 0)))
                 .isEqualTo(2 * DAY);
     }
 
     @Test
     void nobodyCanTellFromAnHourNorOfADiskThatGetsEmptier() {
-        assertThat(DiskSpaceMonitor.fullMicros(new Sample(0, 500), new Sample(DAY / 24, 300)))
-                .isZero();
-        assertThat(DiskSpaceMonitor.fullMicros(new Sample(0, 500), new Sample(2 * DAY, 500)))
-                .isZero();
-        assertThat(DiskSpaceMonitor.fullMicros(new Sample(0, 500), new Sample(2 * DAY, 700)))
+        assertThat(
+                        DiskSpaceMonitor.forecastFullMicros(
+                                new Sample(0, 500), new Sample(DAY / 24, 300)))
                 .isZero();
         assertThat(
-                        DiskSpaceMonitor.fullMicros(
+                        DiskSpaceMonitor.forecastFullMicros(
+                                new Sample(0, 500), new Sample(2 * DAY, 500)))
+                .isZero();
+        assertThat(
+                        DiskSpaceMonitor.forecastFullMicros(
+                                new Sample(0, 500), new Sample(2 * DAY, 700)))
+                .isZero();
+        assertThat(
+                        DiskSpaceMonitor.forecastFullMicros(
                                 new Sample(0, Long.MAX_VALUE), new Sample(DAY, 1L << 62)))
                 .isPositive();
     }
@@ -41,7 +49,7 @@ class DiskSpaceMonitorTest {
                 new DiskSpaceMonitor(
                         List.of(folder, folder.resolveSibling("."), folder.resolve("none")),
                         InstantSource.system());
-        assertThat(watch.look())
+        assertThat(watch.disks())
                 .singleElement()
                 .satisfies(disk -> {
                     assertThat(disk.folder()).isEqualTo(folder.toString());

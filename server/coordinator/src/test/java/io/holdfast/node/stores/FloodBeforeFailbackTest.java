@@ -94,7 +94,7 @@ class FloodBeforeFailbackTest {
     private JobRecord backUp(UUID client, int number, int chunks, ChunkStore... stores)
             throws Exception {
         JobRecord job = cluster.backup(client, number);
-        CatalogRecord row = JobPlanner.row(cluster.lookup(), job, 1000, Map.of());
+        CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), job, 1000, Map.of());
         ClientKeys keys = TestCluster.keys(client);
         List<byte[]> frames = new ArrayList<>();
         byte[] header;
@@ -184,12 +184,13 @@ class FloodBeforeFailbackTest {
                                 Duration.ofMinutes(5)),
                         new ShipPriorities(
                                 () ->
-                                        StoreReplicationService.unprotected(
+                                        StoreReplicationService.unreplicatedPieces(
                                                 cluster.state(), storage, site),
-                                () -> StoreReplicationService.claims(cluster.state(), site),
+                                () -> StoreReplicationService.shipPriorities(cluster.state(), site),
                                 _ -> false,
                                 () ->
-                                        !StoreReplicationService.revokedLately(cluster.state(), now)
+                                        !StoreReplicationService.recentlyRevokedClients(
+                                                        cluster.state(), now)
                                                 .isEmpty()),
                         InstantSource.system(),
                         System::nanoTime);
@@ -219,8 +220,8 @@ class FloodBeforeFailbackTest {
                                 store,
                                 far,
                                 piece -> budgets.of(piece.record().client().toString())),
-                        () -> StoreRepairService.proven(cluster.state(), storage, site),
-                        () -> words.unendable(cluster.state(), Instant.now()),
+                        () -> StoreRepairService.protectedPieces(cluster.state(), storage, site),
+                        () -> words.retainedRevokedPieces(cluster.state(), Instant.now()),
                         () -> false,
                         folder.resolve("marks"),
                         new StoreScrubber.Options(
@@ -281,7 +282,7 @@ class FloodBeforeFailbackTest {
                 missing.add(row.header());
             }
         }
-        return StorageFailoverManager.lacks(cluster.state(), rows, missing, Site.LOCAL);
+        return StorageFailoverManager.describeBlockers(cluster.state(), rows, missing, Site.LOCAL);
     }
 
     /** The runbook "A storage is lost". While DR's store serves, the Protector marks each piece at once. Half of the new disk is needed for what lies behind his flood. */
@@ -309,7 +310,7 @@ class FloodBeforeFailbackTest {
         backUp(TestCluster.CRIT, 1, 1_500, other);
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
-        Endpoint atDr = cluster.lookup().at(HOME, Site.DR).orElseThrow();
+        Endpoint atDr = cluster.lookup().addressAt(HOME, Site.DR).orElseThrow();
         CollectableStore dr = small();
         StoreScrubber scrub = scrub(dr, atDr, Site.DR);
         FrameShipper shipper = shipTo(dr, atDr, Site.DR);
@@ -319,7 +320,7 @@ class FloodBeforeFailbackTest {
                 .as(
                         "%s; %s; free %d",
                         shipper.status().lastError(),
-                        StoreRepairService.sentences(scrub.report()),
+                        StoreRepairService.describeDamage(scrub.report()),
                         dr.usage().freeBytes())
                 .isTrue();
     }
@@ -331,7 +332,7 @@ class FloodBeforeFailbackTest {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 5, other));
         cluster.apply(cluster.revocation(TestCluster.CRIT));
         MemoryChunkStore dr = new MemoryChunkStore(UUID.randomUUID());
-        shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        shipTo(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
 
         await(() -> dr.inventory().size() == other.inventory().size());
         assertThat(dr.inventory()).hasSameSizeAs(other.inventory());
@@ -347,7 +348,7 @@ class FloodBeforeFailbackTest {
         cluster.markProtected(backUp(TestCluster.NONCRIT, 2, 100, other));
         CollectableStore dr = small();
         FrameShipper shipper =
-                shipTo(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+                shipTo(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
 
         await(() ->
                 shipper.status().lastError().contains("No space left")
@@ -361,7 +362,8 @@ class FloodBeforeFailbackTest {
     void aRevokedClientsHeldPieceWithoutRoomIsNoDamage() throws Exception {
         CollectableStore dr = small();
         cluster.markProtected(backUp(TestCluster.NONCRIT, 1, 5, other, dr));
-        StoreScrubber scrub = scrub(dr, cluster.lookup().at(HOME, Site.DR).orElseThrow(), Site.DR);
+        StoreScrubber scrub =
+                scrub(dr, cluster.lookup().addressAt(HOME, Site.DR).orElseThrow(), Site.DR);
         await(() -> scrub.report().through().isAfter(Instant.EPOCH));
         cluster.markProtected(backUp(TestCluster.CRIT, 2, 1_500, other));
         cluster.apply(
@@ -378,7 +380,7 @@ class FloodBeforeFailbackTest {
 
         await(() -> !scrub.report().isHurt());
         assertThat(scrub.report().isHurt()).isFalse();
-        assertThat(StoreRepairService.notes(scrub))
+        assertThat(StoreRepairService.noSpaceNotes(scrub))
                 .singleElement()
                 .asString()
                 .contains("of client crit", "a hold");
@@ -398,7 +400,7 @@ class FloodBeforeFailbackTest {
 
         await(() -> scrub.report().noRoom().isPresent() && home.holds(rows.getLast().header()));
         assertThat(home.usage().freeBytes()).isGreaterThan(home.usage().reservedBytes());
-        assertThat(StoreRepairService.sentences(scrub.report()))
+        assertThat(StoreRepairService.describeDamage(scrub.report()))
                 .singleElement()
                 .asString()
                 .contains("no space", "of client crit");

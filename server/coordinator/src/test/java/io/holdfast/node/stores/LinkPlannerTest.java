@@ -114,10 +114,12 @@ class LinkPlannerTest {
     @Test
     void theStoresThatSendShareTheRate() {
         ShipFlow idle = new ShipFlow(0, true, false, false, 0);
-        assertThat(LinkPlanner.share(OFFICE, FRIDAY, List.of(idle))).isEqualTo(MB);
-        assertThat(LinkPlanner.share(OFFICE, FRIDAY, List.of(idle, limited(MB, 0))))
+        assertThat(LinkPlanner.rateShare(OFFICE, FRIDAY, List.of(idle))).isEqualTo(MB);
+        assertThat(LinkPlanner.rateShare(OFFICE, FRIDAY, List.of(idle, limited(MB, 0))))
                 .isEqualTo(MB / 2);
-        assertThat(LinkPlanner.share(OFFICE, FRIDAY.plusSeconds(3_600), List.of(limited(MB, 0))))
+        assertThat(
+                        LinkPlanner.rateShare(
+                                OFFICE, FRIDAY.plusSeconds(3_600), List.of(limited(MB, 0))))
                 .isEqualTo(FrameShipper.NO_LIMIT);
     }
 

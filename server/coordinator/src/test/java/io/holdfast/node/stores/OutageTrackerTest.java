@@ -17,8 +17,8 @@ class OutageTrackerTest {
     private final OutageTracker outages = new OutageTracker("storage");
 
     private List<Need> after(Map<Endpoint, Site> silent, long nowMicros) {
-        outages.round(silent, nowMicros);
-        return HealthChecks.of(List.copyOf(outages.facts()), nowMicros);
+        outages.update(silent, nowMicros);
+        return HealthChecks.evaluate(List.copyOf(outages.facts()), nowMicros);
     }
 
     @Test

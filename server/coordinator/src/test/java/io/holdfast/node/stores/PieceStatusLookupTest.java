@@ -42,7 +42,7 @@ class PieceStatusLookupTest {
 
     private static WeakReference<ClusterState> askedOnce(PieceStatusLookup words) {
         ClusterState state = TestCluster.create().state();
-        assertThat(words.givenUp(state)).isEmpty();
+        assertThat(words.expiringRevokedPieces(state)).isEmpty();
         return new WeakReference<>(state);
     }
 
@@ -60,13 +60,17 @@ class PieceStatusLookupTest {
         Map<Endpoint, RemoteException> silent =
                 Map.of(Endpoint.of("c2", 1), new RemoteException.Unavailable("down", null));
 
-        assertThat(PieceStatusLookup.of(new CatalogResponses<>(rows, silent, 2), reported))
+        assertThat(
+                        PieceStatusLookup.fromCatalogs(
+                                new CatalogResponses<>(rows, silent, 2), reported))
                 .isEqualTo(PieceStatus.VOUCHED);
-        assertThat(PieceStatusLookup.of(new CatalogResponses<>(rows, Map.of(), 2), other))
+        assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, Map.of(), 2), other))
                 .isEqualTo(PieceStatus.NOBODYS);
-        assertThat(PieceStatusLookup.of(new CatalogResponses<>(rows, silent, 2), other))
+        assertThat(PieceStatusLookup.fromCatalogs(new CatalogResponses<>(rows, silent, 2), other))
                 .isEqualTo(PieceStatus.UNKNOWN);
-        assertThat(PieceStatusLookup.of(new CatalogResponses<>(List.of(), Map.of(), 0), other))
+        assertThat(
+                        PieceStatusLookup.fromCatalogs(
+                                new CatalogResponses<>(List.of(), Map.of(), 0), other))
                 .isEqualTo(PieceStatus.UNKNOWN);
     }
 
@@ -84,10 +88,10 @@ class PieceStatusLookupTest {
                         Optional.empty(),
                         "ada",
                         "case"));
-        assertThat(words.unendable(cluster.state(), Instant.EPOCH)).isEmpty();
+        assertThat(words.retainedRevokedPieces(cluster.state(), Instant.EPOCH)).isEmpty();
 
         cluster.apply(cluster.pass(Duration.ofHours(1)).revocation(TestCluster.CRIT));
-        assertThat(words.unendable(cluster.state(), Instant.EPOCH))
+        assertThat(words.retainedRevokedPieces(cluster.state(), Instant.EPOCH))
                 .containsExactly(held.pieceHeader().orElseThrow());
     }
 }

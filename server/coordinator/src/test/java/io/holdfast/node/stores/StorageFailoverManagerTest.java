@@ -30,7 +30,7 @@ class StorageFailoverManagerTest {
     private static Map<UUID, ?> atStake(
             TestCluster cluster, Function<ExpiredPiece, Optional<String>> located) {
         DeviceResource device = cluster.lookup().devices().getFirst();
-        return StorageFailoverManager.atStake(cluster.state(), device, located);
+        return StorageFailoverManager.piecesAtRisk(cluster.state(), device, located);
     }
 
     private Optional<String> location(ExpiredPiece expiry) {
@@ -52,7 +52,7 @@ class StorageFailoverManagerTest {
     private Optional<String> lacks(Site home, JobRecord missing) {
         CatalogRow row =
                 new CatalogRow(missing.row().orElseThrow(), missing.pieceHeader().orElseThrow());
-        return StorageFailoverManager.lacks(
+        return StorageFailoverManager.describeBlockers(
                 local.state(), List.of(row), Set.of(row.header()), home);
     }
 
@@ -71,7 +71,7 @@ class StorageFailoverManagerTest {
         assertThat(lacks(Site.LOCAL, flood)).isEmpty();
         assertThat(lacks(Site.LOCAL, job)).as("its older backups had room there").isPresent();
         local.apply(new StateCommand.StorageFailback(STORAGE, List.of(), "ada"));
-        assertThat(StoreRepairService.proven(local.state(), STORAGE, Site.LOCAL))
+        assertThat(StoreRepairService.protectedPieces(local.state(), STORAGE, Site.LOCAL))
                 .as("nor is the store called damaged")
                 .contains(Set.of(job.pieceHeader().orElseThrow()));
     }
@@ -91,8 +91,8 @@ class StorageFailoverManagerTest {
         assertThat(local.job(flood.id()).isProtected()).isFalse();
         assertThat(lacks(Site.DR, flood)).isEmpty();
         assertThat(lacks(Site.DR, job)).isPresent();
-        Endpoint atDr = local.lookup().at(STORAGE, Site.DR).orElseThrow();
-        assertThat(StoreRepairService.stored(local.state(), atDr, Site.DR))
+        Endpoint atDr = local.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
+        assertThat(StoreRepairService.sitePieces(local.state(), atDr, Site.DR))
                 .containsExactly(job.pieceHeader().orElseThrow());
     }
 
@@ -100,9 +100,9 @@ class StorageFailoverManagerTest {
     void aPoolWhoseMemberLeavesDoesNotMissWhatARevokedClientWroteAtDr() {
         var _ = madeWhileServedAt(Site.DR);
         var _ = local.complete(local.backup(TestCluster.CRIT, 3));
-        assertThat(StoreRepairService.stored(local.state(), STORAGE, Site.LOCAL)).hasSize(3);
+        assertThat(StoreRepairService.sitePieces(local.state(), STORAGE, Site.LOCAL)).hasSize(3);
         local.apply(local.revocation(TestCluster.CRIT));
-        assertThat(StoreRepairService.stored(local.state(), STORAGE, Site.LOCAL))
+        assertThat(StoreRepairService.sitePieces(local.state(), STORAGE, Site.LOCAL))
                 .containsExactly(job.pieceHeader().orElseThrow());
     }
 
@@ -121,7 +121,9 @@ class StorageFailoverManagerTest {
                                         "old")),
                         "retention",
                         Optional.of(Site.LOCAL)));
-        assertThat(StorageFailoverManager.frames(local.state(), List.of(forgotten.id(), unknown)))
+        assertThat(
+                        StorageFailoverManager.headersByJob(
+                                local.state(), List.of(forgotten.id(), unknown)))
                 .isEqualTo(
                         Map.of(
                                 forgotten.id(),

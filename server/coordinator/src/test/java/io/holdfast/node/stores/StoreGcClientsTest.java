@@ -15,7 +15,7 @@ class StoreGcClientsTest {
         UUID run = UUID.randomUUID();
         String large = "x\ny".repeat(1_000_000);
         GcClient.Work brief =
-                StoreGcClients.brief(
+                StoreGcClients.truncate(
                         new GcClient.Work(run, large, Collections.nCopies(10_000, large), -1, -1));
         assertThat(brief.run()).isEqualTo(run);
         assertThat(brief.frames()).isPositive();
@@ -24,11 +24,11 @@ class StoreGcClientsTest {
         assertThat(String.join("", brief.reasons())).doesNotContain("\n").hasSizeLessThan(8_000);
 
         var single = new GcClient.Work(run, "FAILED", List.of(large), 0, 0);
-        assertThat(StoreGcClients.brief(single).reasons().getFirst())
+        assertThat(StoreGcClients.truncate(single).reasons().getFirst())
                 .doesNotContain("\n")
                 .hasSizeBetween(2_000, 2_100);
 
         var usual = new GcClient.Work(run, "WAITS", List.of("pinned by a job"), 3, 4);
-        assertThat(StoreGcClients.brief(usual)).isEqualTo(usual);
+        assertThat(StoreGcClients.truncate(usual)).isEqualTo(usual);
     }
 }

@@ -31,7 +31,7 @@ class StoreRepairServiceTest {
     }
 
     private Optional<Set<ChunkId>> proven(Endpoint storage, Site site) {
-        return StoreRepairService.proven(cluster.state(), storage, site);
+        return StoreRepairService.protectedPieces(cluster.state(), storage, site);
     }
 
     @Test
@@ -46,7 +46,7 @@ class StoreRepairServiceTest {
                                 List.of(forgotten.row().orElseThrow().piece())));
 
         assertThat(proven(STORAGE, Site.LOCAL)).contains(Set.of(kept.pieceHeader().orElseThrow()));
-        Endpoint atDr = cluster.lookup().at(STORAGE, Site.DR).orElseThrow();
+        Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
         assertThat(proven(atDr, Site.DR)).contains(Set.of(kept.pieceHeader().orElseThrow()));
         assertThat(proven(Endpoint.parse("127.9.9.9:1"), Site.DR)).contains(Set.of());
     }
@@ -58,10 +58,11 @@ class StoreRepairServiceTest {
                 cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3)
                         .pieceHeader()
                         .orElseThrow();
-        Endpoint atDr = cluster.lookup().at(STORAGE, Site.DR).orElseThrow();
-        assertThat(StoreRepairService.stored(cluster.state(), STORAGE, Site.LOCAL))
+        Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
+        assertThat(StoreRepairService.sitePieces(cluster.state(), STORAGE, Site.LOCAL))
                 .containsOnly(both, made);
-        assertThat(StoreRepairService.stored(cluster.state(), atDr, Site.DR)).containsOnly(both);
+        assertThat(StoreRepairService.sitePieces(cluster.state(), atDr, Site.DR))
+                .containsOnly(both);
     }
 
     @Test
@@ -80,7 +81,7 @@ class StoreRepairServiceTest {
         cluster.put(shrinking.switched().toResource(new UUID(9, 9)));
         assertThat(proven(leaves.endpoint(), Site.LOCAL)).contains(Set.of());
         assertThat(
-                        StoreRepairService.expected(
+                        StoreRepairService.expectedPieces(
                                 cluster.state(), leaves.endpoint(), Site.LOCAL, new UUID(1, 1)))
                 .isEmpty();
         assertThat(proven(STORAGE, Site.LOCAL)).contains(Set.of(piece));
@@ -88,26 +89,27 @@ class StoreRepairServiceTest {
 
     @Test
     void withoutARecordNothingIsKnown() {
-        assertThat(StoreRepairService.proven(ClusterState.empty(), STORAGE, Site.LOCAL)).isEmpty();
+        assertThat(StoreRepairService.protectedPieces(ClusterState.empty(), STORAGE, Site.LOCAL))
+                .isEmpty();
     }
 
     @Test
     void whatIsWrongIsOneSentenceWithWhatToDo() {
         ChunkId id = ChunkId.of(new byte[32]);
         assertThat(
-                        StoreRepairService.sentences(
+                        StoreRepairService.describeDamage(
                                 new StoreScrubber.Report(
                                         Instant.EPOCH, 9, 0, 0, Map.of(), Optional.empty())))
                 .isEmpty();
         assertThat(
-                        StoreRepairService.sentences(
+                        StoreRepairService.describeDamage(
                                 new StoreScrubber.Report(
                                         Instant.EPOCH, 0, 2, 0, Map.of(), Optional.empty())))
                 .singleElement()
                 .asString()
                 .contains("2 chunks are damaged", "being repaired");
         assertThat(
-                        StoreRepairService.sentences(
+                        StoreRepairService.describeDamage(
                                 new StoreScrubber.Report(
                                         Instant.EPOCH,
                                         0,
@@ -123,7 +125,7 @@ class StoreRepairServiceTest {
     @Test
     void withoutARecordNoStoreIsVerified() {
         assertThatThrownBy(() ->
-                        StoreRepairService.expected(
+                        StoreRepairService.expectedPieces(
                                 ClusterState.empty(), STORAGE, Site.LOCAL, new UUID(1, 1)))
                 .hasMessageContaining("cluster state");
     }

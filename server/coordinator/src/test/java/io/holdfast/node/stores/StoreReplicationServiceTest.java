@@ -19,12 +19,12 @@ class StoreReplicationServiceTest {
         JobRecord _ =
                 cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 2), 3));
         JobRecord _ = cluster.backup(TestCluster.CRIT, 3);
-        Endpoint atDr = cluster.lookup().at(STORAGE, Site.DR).orElseThrow();
-        assertThat(StoreReplicationService.unprotected(cluster.state(), atDr, Site.DR))
+        Endpoint atDr = cluster.lookup().addressAt(STORAGE, Site.DR).orElseThrow();
+        assertThat(StoreReplicationService.unreplicatedPieces(cluster.state(), atDr, Site.DR))
                 .containsExactly(made.pieceHeader().orElseThrow());
-        assertThat(StoreReplicationService.unprotected(cluster.state(), STORAGE, Site.DR))
+        assertThat(StoreReplicationService.unreplicatedPieces(cluster.state(), STORAGE, Site.DR))
                 .isEmpty();
-        assertThat(StoreReplicationService.unprotected(ClusterState.empty(), atDr, Site.DR))
+        assertThat(StoreReplicationService.unreplicatedPieces(ClusterState.empty(), atDr, Site.DR))
                 .isEmpty();
     }
 }

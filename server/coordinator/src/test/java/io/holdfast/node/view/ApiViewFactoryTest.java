@@ -83,7 +83,7 @@ class ApiViewFactoryTest {
     void anOpenBackupShowsWhatIsHeard() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        journal.progress(
+        journal.recordProgress(
                 job.id(),
                 Progress.newBuilder()
                         .setPhase("send")
@@ -94,7 +94,7 @@ class ApiViewFactoryTest {
                         .setBytesDurable(30)
                         .setChunksDurable(2)
                         .build());
-        journal.line(job.id(), LogLine.newBuilder().setMessage("begins").build());
+        journal.appendLog(job.id(), LogLine.newBuilder().setMessage("begins").build());
         JobView view = view(cluster, job, false, true);
         assertThat(view.id()).isEqualTo(TestCluster.jobId(1));
         assertThat(view.kind()).isEqualTo("backup");
@@ -174,7 +174,7 @@ class ApiViewFactoryTest {
                         "restore",
                         TestCluster.CRIT,
                         "");
-        journal.outcome(job.id(), Outcome.newBuilder().setFirstByteMillis(17).build());
+        journal.recordOutcome(job.id(), Outcome.newBuilder().setFirstByteMillis(17).build());
         JobView view = view(cluster, job, false, false);
         assertThat(view.level()).isNull();
         assertThat(view.epoch()).isEqualTo("2.dr");
@@ -247,7 +247,7 @@ class ApiViewFactoryTest {
         assertThat(view.keptAt()).containsExactly("dr");
         assertThat(view.protection()).isEqualTo(Protection.DR_PROTECTED);
         assertThat(view.location().physical()).startsWith("127.50.4.4:3456");
-        assertThat(ApiViewFactory.ledgerAhead(cluster.state(), Optional.empty()).entries())
+        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty()).entries())
                 .isEmpty();
         assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.LOCAL)).isTrue();
         assertThat(RetentionService.isExpired(cluster.state(), row.header(), Site.DR)).isFalse();
@@ -284,7 +284,7 @@ class ApiViewFactoryTest {
         assertThat(safety.green()).isFalse();
         assertThat(safety.waitsFor()).isNull();
 
-        assertThat(ApiViewFactory.ledgerAhead(cluster.state(), Optional.empty()).entries())
+        assertThat(ApiViewFactory.previewLossLedger(cluster.state(), Optional.empty()).entries())
                 .singleElement()
                 .satisfies(e -> {
                     assertThat(e.job()).isEqualTo(job.id());
@@ -369,19 +369,19 @@ class ApiViewFactoryTest {
     @Test
     void clientsWithoutDrAddressAreSuspendedAndTheOthersGoOn() {
         StateQueries lookup = TestCluster.create().lookup();
-        assertThat(ApiViewFactory.suspended(lookup, Site.LOCAL)).isEmpty();
-        assertThat(ApiViewFactory.goOn(lookup, Site.LOCAL))
+        assertThat(ApiViewFactory.suspendedClients(lookup, Site.LOCAL)).isEmpty();
+        assertThat(ApiViewFactory.backedUpClients(lookup, Site.LOCAL))
                 .containsExactlyInAnyOrder("crit", "noncrit");
-        assertThat(ApiViewFactory.suspended(lookup, Site.DR))
+        assertThat(ApiViewFactory.suspendedClients(lookup, Site.DR))
                 .extracting(SuspendedView::name)
                 .containsExactly("noncrit");
-        assertThat(ApiViewFactory.goOn(lookup, Site.DR)).containsExactly("crit");
+        assertThat(ApiViewFactory.backedUpClients(lookup, Site.DR)).containsExactly("crit");
     }
 
     @Test
     void identifiersInUseAreShownLogicalAndDialled() {
         List<IdentifierView> shown =
-                ApiViewFactory.rewritten(TestCluster.create().failover(DR).lookup());
+                ApiViewFactory.resolvedIdentifiers(TestCluster.create().failover(DR).lookup());
         assertThat(shown)
                 .extracting(IdentifierView::logical)
                 .containsExactlyInAnyOrder(
@@ -404,12 +404,12 @@ class ApiViewFactoryTest {
     @Test
     void whatNothingMapsIsNamedBeforeAFailover() {
         TestCluster cluster = TestCluster.create();
-        assertThat(ApiViewFactory.unmapped(cluster.lookup(), Site.LOCAL)).isEmpty();
-        assertThat(ApiViewFactory.unmapped(cluster.lookup(), Site.DR))
+        assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.LOCAL)).isEmpty();
+        assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.DR))
                 .extracting(IdentifierView::logical)
                 .containsExactly("127.10.11.23:3456?READ?/data");
         cluster.delete(new UUID(0x4e, 3));
-        assertThat(ApiViewFactory.unmapped(cluster.lookup(), Site.DR))
+        assertThat(ApiViewFactory.unmappedIdentifiers(cluster.lookup(), Site.DR))
                 .extracting(IdentifierView::logical)
                 .containsExactly("127.10.11.23:3456?READ?/data", "127.10.11.44:9873?READ");
     }
@@ -434,7 +434,7 @@ class ApiViewFactoryTest {
 
     @Test
     void theLedgerAheadSaysWhatAFailoverNowWouldList() {
-        LossLedgerView ledger = ApiViewFactory.ledgerAhead(lossy().state(), CONTACT);
+        LossLedgerView ledger = ApiViewFactory.previewLossLedger(lossy().state(), CONTACT);
         assertThat(ledger.epoch()).isNull();
         assertThat(ledger.unknownSince()).isEqualTo(Moment.of(TestCluster.START));
         assertThat(ledger.complete()).isFalse();

@@ -48,7 +48,7 @@ public final class CliDriver {
 
     /** The exit codes of success, with or without warnings. */
     private static final Set<Integer> ANSWERED =
-            Set.of(ExitCode.DONE, ExitCode.NEEDS, ExitCode.INCOMPLETE);
+            Set.of(ExitCode.DONE, ExitCode.NEEDS_ATTENTION, ExitCode.INCOMPLETE);
 
     private final Holdfast holdfast;
     private final Consumer<String> shown;

@@ -6,7 +6,7 @@ import io.holdfast.node.api.StatusView.Need;
 final class AccessHealthChecks {
     private AccessHealthChecks() {}
 
-    static Need asked(HealthChecks.Fact.PendingApproval f) {
+    static Need pendingApproval(HealthChecks.Fact.PendingApproval f) {
         return new Need(
                 "approval",
                 "request " + f.request(),

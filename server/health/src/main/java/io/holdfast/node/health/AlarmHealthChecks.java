@@ -9,14 +9,14 @@ import java.util.Optional;
 /** The {@link HealthChecks} for security alarms. Pure. */
 final class AlarmHealthChecks {
     /** Older alarms appear only in the log and the metrics. */
-    private static final Duration TOLD = Duration.ofDays(1);
+    private static final Duration MAX_ALARM_AGE = Duration.ofDays(1);
 
-    private static final String CLIENT = "client ";
+    private static final String CLIENT_PREFIX = "client ";
 
     private AlarmHealthChecks() {}
 
-    static Optional<Need> of(HealthChecks.Fact.Alarm f, long nowMicros) {
-        if (nowMicros - f.lastMicros() > HealthChecks.micros(TOLD)) {
+    static Optional<Need> check(HealthChecks.Fact.Alarm f, long nowMicros) {
+        if (nowMicros - f.lastMicros() > HealthChecks.micros(MAX_ALARM_AGE)) {
             return Optional.empty();
         }
         String what =
@@ -25,11 +25,12 @@ final class AlarmHealthChecks {
                                 f.subject(),
                                 f.kind(),
                                 Counts.of(f.count(), "time"),
-                                HealthChecks.time(f.lastMicros()),
+                                HealthChecks.formatTime(f.lastMicros()),
                                 f.message());
         String next = "holdfast certificates";
-        if (f.kind().equals(SecurityAlarmSink.FALSE_REPORT) && f.subject().startsWith(CLIENT)) {
-            String client = f.subject().substring(CLIENT.length());
+        if (f.kind().equals(SecurityAlarmSink.FALSE_REPORT)
+                && f.subject().startsWith(CLIENT_PREFIX)) {
+            String client = f.subject().substring(CLIENT_PREFIX.length());
             if (f.ofDevice()) {
                 what +=
                         ". Check the device. Correct its own tag, or the recorded one (client set --tag); if neither is a mistake, revoke it";

@@ -50,51 +50,57 @@ public final class BackupFreshness {
     private BackupFreshness() {}
 
     /** Returns the backup problems of all clients that are not retired. */
-    public static List<Fact> facts(StateQueries lookup, Instant now) {
-        ClusterState state = lookup.state();
+    public static List<Fact> facts(StateQueries queries, Instant now) {
+        ClusterState state = queries.state();
         Map<UUID, Long> open = new HashMap<>();
         for (JobRecord job : state.openJobs()) {
             if (job.isLiveBackup()) {
                 open.merge(job.client(), job.openedMicros(), Math::max);
             }
         }
-        Set<UUID> revoked = revoked(state);
+        Set<UUID> revoked = revokedClients(state);
         List<Fact> facts = new ArrayList<>();
-        BackupStartTimes turns = new BackupStartTimes(lookup, now);
-        for (Client client : lookup.clients()) {
+        BackupStartTimes startTimes = new BackupStartTimes(queries, now);
+        for (Client client : queries.clients()) {
             if (client.view().retired()) {
                 continue;
             }
             Site active = state.epoch().site();
-            boolean suspended = lookup.suspension(client, active).isPresent();
+            boolean suspended = queries.suspensionReason(client, active).isPresent();
             Optional<Instant> started =
-                    turns.judged(client, HealthChecks.LATE)
-                            .filter(due -> micros(due) >= plannedMicros(lookup, client));
-            long good = backed(state, client.id(), now).orElse(0L);
-            JobRecord last = newest(state, client, now).orElse(null);
+                    startTimes
+                            .latestExpectedStart(client, HealthChecks.BACKUP_START_GRACE)
+                            .filter(due -> micros(due) >= scheduledSinceMicros(queries, client));
+            long goodMicros = newestGoodMicros(state, client.id(), now).orElse(0L);
+            JobRecord last = newestFinishedBackup(state, client, now).orElse(null);
             if (client.view().roaming()) {
-                long since = Math.max(good, addedMicros(client.id()));
+                long since = Math.max(goodMicros, addedMicros(client.id()));
                 if (micros(now) - since > client.view().awayLimit().toMillis() * 1000) {
                     facts.add(
                             new Fact.Stated(
-                                    ClientHealthChecks.away(
-                                            client.view(), good, revoked.contains(client.id()))));
+                                    ClientHealthChecks.roamingTooLong(
+                                            client.view(),
+                                            goodMicros,
+                                            revoked.contains(client.id()))));
                 }
                 started = Optional.empty();
             }
-            if (suspended && started.filter(due -> micros(due) > good).isPresent()) {
-                facts.add(new Fact.Suspended(client.view().name(), good, active));
-            } else if (started.filter(due -> micros(due) > good).isPresent()) {
-                facts.add(fact(state, client, good, started.get(), open));
-            } else if (last != null && !last.isGoodBackup() && last.openedMicros() > good) {
+            if (suspended && started.filter(due -> micros(due) > goodMicros).isPresent()) {
+                facts.add(new Fact.Suspended(client.view().name(), goodMicros, active));
+            } else if (started.filter(due -> micros(due) > goodMicros).isPresent()) {
+                facts.add(scheduledBackupFact(state, client, goodMicros, started.get(), open));
+            } else if (last != null && !last.isGoodBackup() && last.openedMicros() > goodMicros) {
                 facts.add(
                         new Fact.NotGood(
-                                client.view().name(), good, last.openedMicros(), run(last)));
-            } else if (last != null && leftOut(last) > 0) {
+                                client.view().name(),
+                                goodMicros,
+                                last.openedMicros(),
+                                toRun(last)));
+            } else if (last != null && unreadableCount(last) > 0) {
                 facts.add(
                         new Fact.LeftOut(
                                 client.view().name(),
-                                leftOut(last),
+                                unreadableCount(last),
                                 last.openedMicros(),
                                 last.id().toString()));
             } else if (last != null
@@ -109,45 +115,45 @@ public final class BackupFreshness {
                 facts.add(new Fact.AfterFailed(client.view().name(), last.id().toString()));
             }
         }
-        for (Client client : lookup.clients()) {
+        for (Client client : queries.clients()) {
             state.backedMicros(client.id())
                     .filter(at -> Moment.isToCome(at, micros(now)))
                     .ifPresent(at -> facts.add(new Fact.OfFuture(client.view().name(), at)));
         }
-        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
-        for (Client client : lookup.clients()) {
-            RpoCompliance point = points.get(client.id());
+        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, micros(now));
+        for (Client client : queries.clients()) {
+            RpoCompliance rpo = rpoByClient.get(client.id());
             // An outage of the other site is reported once, not for each client.
             boolean away = state.repl().mode() != ReplicationStatus.Mode.SYNC;
-            if (point != null
+            if (rpo != null
                     && !client.view().roaming()
-                    && ((away ? point.isLate(micros(now)) : point.isMissed(micros(now)))
-                            || point.isTooSlow())) {
+                    && ((away ? rpo.isLate(micros(now)) : rpo.isMissed(micros(now)))
+                            || rpo.isTooSlow())) {
                 facts.add(
                         new Fact.Rpo(
                                 client.view().name(),
                                 client.view().group(),
-                                point.target(),
-                                micros(now) - point.greenMicros(),
-                                point.takes(),
-                                point.isTooSlow()));
+                                rpo.target(),
+                                micros(now) - rpo.lastGreenMicros(),
+                                rpo.backupDuration(),
+                                rpo.isTooSlow()));
             }
         }
-        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
-        for (Client client : lookup.clients()) {
-            Optional.ofNullable(times.get(client.id()))
+        Map<UUID, RtoCompliance> rtoByClient = RtoCompliance.byClient(queries);
+        for (Client client : queries.clients()) {
+            Optional.ofNullable(rtoByClient.get(client.id()))
                     .filter(RtoCompliance::isMissed)
-                    .ifPresent(time ->
+                    .ifPresent(rto ->
                             facts.add(
                                     new Fact.Rto(
                                             client.view().name(),
                                             client.view().group(),
-                                            time.target(),
-                                            time.measured().orElseThrow().takes(),
-                                            time.measured().orElseThrow().atMicros())));
+                                            rto.target(),
+                                            rto.measured().orElseThrow().duration(),
+                                            rto.measured().orElseThrow().atMicros())));
         }
-        Map<UUID, Long> stranded = stranded(state);
-        for (Client client : lookup.clients()) {
+        Map<UUID, Long> stranded = strandedMicrosByClient(state);
+        for (Client client : queries.clients()) {
             Long began = stranded.get(client.id());
             if (began != null) {
                 facts.add(new Fact.Stranded(client.view().name(), began));
@@ -166,7 +172,7 @@ public final class BackupFreshness {
     }
 
     /** Returns, for each client whose newest good backup is stranded at the lost site, when that backup began. */
-    private static Map<UUID, Long> stranded(ClusterState state) {
+    private static Map<UUID, Long> strandedMicrosByClient(ClusterState state) {
         return strandedJobs(state).stream()
                 .filter(job ->
                         state.backedMicros(job.client()).equals(Optional.of(job.openedMicros())))
@@ -174,8 +180,9 @@ public final class BackupFreshness {
     }
 
     /** For each client, when the newest good backup began that the active site is known to have. */
-    public static Function<UUID, Optional<Long>> restorable(ClusterState state, Instant now) {
-        Set<UUID> clients = stranded(state).keySet();
+    public static Function<UUID, Optional<Long>> newestRestorableMicros(
+            ClusterState state, Instant now) {
+        Set<UUID> clients = strandedMicrosByClient(state).keySet();
         return client -> {
             Optional<Long> newest =
                     clients.contains(client)
@@ -183,13 +190,13 @@ public final class BackupFreshness {
                                     .filter(job -> job.isGoodBackup() && job.isProtected())
                                     .map(JobRecord::openedMicros)
                                     .findFirst()
-                            : backed(state, client, now);
-            return newest.flatMap(began -> confirmedUntil(state, client, began));
+                            : newestGoodMicros(state, client, now);
+            return newest.flatMap(began -> newestConfirmedMicros(state, client, began));
         };
     }
 
     /** Returns the start of the newest confirmed good backup at or before {@code beganMicros}. */
-    private static Optional<Long> confirmedUntil(
+    private static Optional<Long> newestConfirmedMicros(
             ClusterState state, UUID client, long beganMicros) {
         Optional<Long> newest = Optional.of(beganMicros);
         for (JobRecord job : state.jobsOf(client)) {
@@ -204,7 +211,7 @@ public final class BackupFreshness {
     }
 
     /** Returns when a client's newest good backup began, ignoring backups dated in the future. */
-    private static Optional<Long> backed(ClusterState state, UUID client, Instant now) {
+    private static Optional<Long> newestGoodMicros(ClusterState state, UUID client, Instant now) {
         Optional<Long> newest = state.backedMicros(client);
         return newest.filter(at -> Moment.isToCome(at, micros(now))).isEmpty()
                 ? newest
@@ -216,14 +223,16 @@ public final class BackupFreshness {
     }
 
     /** Returns the newest completed or failed backup of all of a client's sources. */
-    private static Optional<JobRecord> newest(ClusterState state, Client client, Instant now) {
+    private static Optional<JobRecord> newestFinishedBackup(
+            ClusterState state, Client client, Instant now) {
         for (JobRecord job : state.jobsOf(client.id())) {
             if (job.isLiveBackup()
                     && !Moment.isToCome(job.openedMicros(), micros(now))
                     && (job.state().isComplete() || job.state() == JobState.FAILED)
-                    && !(JobMachine.isOther(job)
-                            && MachineHealthChecks.unconfirmed(state, client).isEmpty())
-                    && JobPlanner.covers(job.job().pairs().getFirst().input(), client.view())) {
+                    && !(JobMachine.isOnOtherMachine(job)
+                            && MachineHealthChecks.unconfirmedSources(state, client).isEmpty())
+                    && JobPlanner.coversAllSources(
+                            job.job().pairs().getFirst().input(), client.view())) {
                 return Optional.of(job);
             }
         }
@@ -231,45 +240,46 @@ public final class BackupFreshness {
     }
 
     /** Returns an entry for each client whose newest backup had warnings, which need not require attention. */
-    public static List<Need> warned(StateQueries lookup, Instant now) {
-        return lookup.clients().stream()
+    public static List<Need> backupWarnings(StateQueries queries, Instant now) {
+        return queries.clients().stream()
                 .filter(client -> !client.view().retired())
                 .flatMap(client ->
-                        newest(lookup.state(), client, now)
+                        newestFinishedBackup(queries.state(), client, now)
                                 .filter(job -> job.state() == JobState.COMPLETE_WITH_WARNINGS)
                                 .map(job ->
-                                        ClientHealthChecks.warned(client.view().name(), run(job)))
+                                        ClientHealthChecks.backupWithWarnings(
+                                                client.view().name(), toRun(job)))
                                 .stream())
                 .toList();
     }
 
-    private static long leftOut(JobRecord job) {
+    private static long unreadableCount(JobRecord job) {
         return job.row()
                 .map(row -> row.optional().get(JobRecord.LEFT_OUT))
                 .map(Long::parseLong)
                 .orElse(0L);
     }
 
-    private static Run run(JobRecord job) {
+    private static Run toRun(JobRecord job) {
         return new Run(job.id().toString(), job.state().name(), job.reason(), job.message());
     }
 
-    private static Fact fact(
-            ClusterState state, Client client, long good, Instant due, Map<UUID, Long> open) {
+    private static Fact scheduledBackupFact(
+            ClusterState state, Client client, long goodMicros, Instant due, Map<UUID, Long> open) {
         return new Fact.Backup(
                 client.view().name(),
-                good,
+                goodMicros,
                 micros(due),
                 state.job(JobScheduler.jobId(client.id(), due.toEpochMilli()))
-                        .map(BackupFreshness::run),
+                        .map(BackupFreshness::toRun),
                 Optional.ofNullable(open.get(client.id())));
     }
 
     /** Returns, by name, the seconds since each client's newest good backup began, or since it was added. Omits retired clients. */
-    public static Map<String, Double> ages(StateQueries lookup, Instant now) {
+    public static Map<String, Double> backupAgeSeconds(StateQueries queries, Instant now) {
         Map<String, Double> ages = new java.util.TreeMap<>();
-        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
-        for (Client client : lookup.clients()) {
+        Function<UUID, Optional<Long>> restorable = newestRestorableMicros(queries.state(), now);
+        for (Client client : queries.clients()) {
             if (!client.view().retired()) {
                 long since =
                         restorable.apply(client.id()).orElseGet(() -> addedMicros(client.id()));
@@ -280,38 +290,38 @@ public final class BackupFreshness {
     }
 
     /** Returns the names of the clients that the active site backs up by schedule. */
-    public static Set<String> names(StateQueries lookup) {
-        return lookup.clients().stream()
+    public static Set<String> scheduledClientNames(StateQueries queries) {
+        return queries.clients().stream()
                 .filter(c ->
-                        lookup.unbacked(c, lookup.state().epoch().site()).isEmpty()
-                                && JobScheduler.schedule(lookup, c).isPresent())
+                        queries.noBackupReason(c, queries.state().epoch().site()).isEmpty()
+                                && JobScheduler.backupScheduleOf(queries, c).isPresent())
                 .map(c -> c.view().name())
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** When each client was backed up last, and will be next; by name. */
-    public static List<ClientView> clients(StateQueries lookup, Instant now) {
-        Map<UUID, RpoCompliance> points = RpoCompliance.all(lookup, micros(now));
-        Map<UUID, RtoCompliance> times = RtoCompliance.all(lookup);
-        Function<UUID, Optional<Long>> restorable = restorable(lookup.state(), now);
-        BackupStartTimes turns = new BackupStartTimes(lookup, now);
-        Set<UUID> revoked = revoked(lookup.state());
-        return lookup.clients().stream()
+    public static List<ClientView> clients(StateQueries queries, Instant now) {
+        Map<UUID, RpoCompliance> rpoByClient = RpoCompliance.byClient(queries, micros(now));
+        Map<UUID, RtoCompliance> rtoByClient = RtoCompliance.byClient(queries);
+        Function<UUID, Optional<Long>> restorable = newestRestorableMicros(queries.state(), now);
+        BackupStartTimes startTimes = new BackupStartTimes(queries, now);
+        Set<UUID> revoked = revokedClients(queries.state());
+        return queries.clients().stream()
                 .map(c ->
                         client(
-                                lookup,
+                                queries,
                                 c,
-                                turns.next(c).map(BackupFreshness::micros),
+                                startTimes.nextDueTime(c).map(BackupFreshness::micros),
                                 restorable.apply(c.id()),
-                                Optional.ofNullable(points.get(c.id())),
-                                Optional.ofNullable(times.get(c.id())),
+                                Optional.ofNullable(rpoByClient.get(c.id())),
+                                Optional.ofNullable(rtoByClient.get(c.id())),
                                 revoked.contains(c.id()),
                                 now))
                 .toList();
     }
 
     /** Returns the revoked clients that have not enrolled a new agent. */
-    private static Set<UUID> revoked(ClusterState state) {
+    private static Set<UUID> revokedClients(ClusterState state) {
         Set<UUID> revoked = new HashSet<>();
         new ReplicationWaitRules(state)
                 .revokedUntil()
@@ -328,40 +338,40 @@ public final class BackupFreshness {
         return revoked;
     }
 
-    private static ClientView.Rpo rpo(RpoCompliance point, Instant now) {
-        double takes = point.takes().toMillis() / 1e3;
+    private static ClientView.Rpo rpo(RpoCompliance rpo, Instant now) {
+        double takes = rpo.backupDuration().toMillis() / 1e3;
         return new ClientView.Rpo(
-                TimeSpan.of(point.target()),
-                (micros(now) - point.greenMicros()) / 1e6,
-                !point.isMissed(micros(now)),
+                TimeSpan.of(rpo.target()),
+                (micros(now) - rpo.lastGreenMicros()) / 1e6,
+                !rpo.isMissed(micros(now)),
                 takes,
-                point.isTooSlow() ? "its backups take longer than that" : null);
+                rpo.isTooSlow() ? "its backups take longer than that" : null);
     }
 
-    private static ClientView.Rto rto(RtoCompliance time) {
-        Optional<RtoCompliance.Measured> measured = time.measured();
+    private static ClientView.Rto rto(RtoCompliance rto) {
+        Optional<RtoCompliance.Measured> measured = rto.measured();
         return new ClientView.Rto(
-                TimeSpan.of(time.target()),
-                measured.map(m -> m.takes().toMillis() / 1e3).orElse(null),
+                TimeSpan.of(rto.target()),
+                measured.map(m -> m.duration().toMillis() / 1e3).orElse(null),
                 measured.map(m -> Moment.of(m.atMicros())).orElse(null),
-                measured.map(_ -> !time.isMissed()).orElse(null));
+                measured.map(_ -> !rto.isMissed()).orElse(null));
     }
 
     private static ClientView client(
-            StateQueries lookup,
+            StateQueries queries,
             Client client,
             Optional<Long> nextStart,
             Optional<Long> lastMicros,
-            Optional<RpoCompliance> point,
-            Optional<RtoCompliance> time,
+            Optional<RpoCompliance> rpo,
+            Optional<RtoCompliance> rto,
             boolean revoked,
             Instant now) {
-        Optional<String> unbacked = lookup.unbacked(client, lookup.state().epoch().site());
+        Optional<String> unbacked = queries.noBackupReason(client, queries.state().epoch().site());
         Optional<Moment> next =
                 nextStart
                         .filter(_ -> unbacked.isEmpty())
                         .map(at ->
-                                point.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
+                                rpo.map(p -> Math.min(at, Math.max(micros(now), p.dueMicros())))
                                         .orElse(at))
                         .map(Moment::of);
         String idle = unbacked.orElse("its group has no backup schedule");
@@ -371,16 +381,16 @@ public final class BackupFreshness {
                 lastMicros.map(Moment::of).orElse(null),
                 next.orElse(null),
                 next.isPresent() ? null : idle,
-                point.map(p -> rpo(p, now)).orElse(null),
-                time.map(BackupFreshness::rto).orElse(null),
-                quota(lookup, client, now).orElse(null),
+                rpo.map(p -> rpo(p, now)).orElse(null),
+                rto.map(BackupFreshness::rto).orElse(null),
+                quota(queries, client, now).orElse(null),
                 ClientView.Facts.of(client.view(), revoked));
     }
 
     private static Optional<ClientView.Quota> quota(
-            StateQueries lookup, Client client, Instant now) {
+            StateQueries queries, Client client, Instant now) {
         try {
-            return ClientUploadQuota.of(lookup, client, micros(now))
+            return ClientUploadQuota.of(queries, client, micros(now))
                     .map(q ->
                             new ClientView.Quota(q.limit(), q.sent(), Moment.of(q.sinceMicros())));
         } catch (ApiException e) {
@@ -398,12 +408,12 @@ public final class BackupFreshness {
     }
 
     /** Since when a client has had its present schedule, in epoch microseconds. No earlier start of that schedule was due. */
-    public static long plannedMicros(StateQueries lookup, Client client) {
-        ClusterState state = lookup.state();
+    public static long scheduledSinceMicros(StateQueries queries, Client client) {
+        ClusterState state = queries.state();
         return Stream.of(
                         state.resource(client.id()),
                         state.resource(Resource.Type.GROUP, client.view().group()),
-                        state.resource(Resource.Type.SCHEDULE, lookup.group(client).schedule()))
+                        state.resource(Resource.Type.SCHEDULE, queries.group(client).schedule()))
                 .flatMap(Optional::stream)
                 .mapToLong(r -> state.replannedMicros(r.resource().id()))
                 .reduce(addedMicros(client.id()), Math::max);

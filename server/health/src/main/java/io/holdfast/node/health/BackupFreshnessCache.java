@@ -13,26 +13,28 @@ import java.util.List;
  * so they may show an overdue backup up to half a minute later than a command. Thread-safe.
  */
 public final class BackupFreshnessCache {
-    private static final Duration KEPT = Duration.ofSeconds(30);
-    private static final DerivedValueCache.Key<Found> FOUND = new DerivedValueCache.Key<>();
+    private static final Duration CACHE_TTL = Duration.ofSeconds(30);
+    private static final DerivedValueCache.Key<Found> CACHE_KEY = new DerivedValueCache.Key<>();
 
     private record Found(Instant at, List<Fact> facts) {}
 
     private BackupFreshnessCache() {}
 
-    public static List<Fact> of(StateQueries lookup, Instant now) {
-        if (lookup.isNarrowed()) {
-            return BackupFreshness.facts(lookup, now);
+    public static List<Fact> facts(StateQueries queries, Instant now) {
+        if (queries.isRestricted()) {
+            return BackupFreshness.facts(queries, now);
         }
-        return lookup.state()
+        return queries.state()
                 .derived()
                 .get(
-                        FOUND,
+                        CACHE_KEY,
                         found ->
                                 Glance.isCurrent()
-                                        && Duration.between(found.at(), now).abs().compareTo(KEPT)
+                                        && Duration.between(found.at(), now)
+                                                        .abs()
+                                                        .compareTo(CACHE_TTL)
                                                 < 0,
-                        () -> new Found(now, List.copyOf(BackupFreshness.facts(lookup, now))))
+                        () -> new Found(now, List.copyOf(BackupFreshness.facts(queries, now))))
                 .facts();
     }
 }

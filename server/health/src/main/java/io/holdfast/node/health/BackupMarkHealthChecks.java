@@ -11,13 +11,13 @@ public final class BackupMarkHealthChecks {
     private BackupMarkHealthChecks() {}
 
     /** For each client, the oldest mark that waits for an operator. */
-    public static List<HealthChecks.Fact> facts(StateQueries lookup) {
-        return BackupMarks.all(lookup.state())
+    public static List<HealthChecks.Fact> facts(StateQueries queries) {
+        return BackupMarks.all(queries.state())
                 .<HealthChecks.Fact>flatMap(marks ->
-                        lookup.client(marks.client()).stream()
+                        queries.client(marks.client()).stream()
                                 .map(StateQueries.Client::view)
                                 .flatMap(client ->
-                                        marks.open().stream()
+                                        marks.unresolved().stream()
                                                 .limit(1)
                                                 .map(backup ->
                                                         new HealthChecks.Fact.Marked(
@@ -25,9 +25,9 @@ public final class BackupMarkHealthChecks {
                 .toList();
     }
 
-    static Need marked(HealthChecks.Fact.Marked fact) {
+    static Need markedBackup(HealthChecks.Fact.Marked fact) {
         String subject = "client " + fact.client();
-        String time = HealthChecks.time(fact.backup().timeMicros());
+        String time = HealthChecks.formatTime(fact.backup().timeMicros());
         return fact.backup().mark() == BackupMark.SUSPECT
                 ? new Need(
                         "suspect-backup",

@@ -12,59 +12,60 @@ import java.util.List;
 /** The {@link HealthChecks} for a store and its bucket. Pure. */
 public final class BucketHealthChecks {
     /** A pack that waits this long for upload is reported, even if no upload has failed. */
-    private static final Duration SLOW = Duration.ofHours(6);
+    private static final Duration MAX_UPLOAD_LAG = Duration.ofHours(6);
 
     private BucketHealthChecks() {}
 
-    static List<Need> of(Fact.BucketState f, long nowMicros) {
+    static List<Need> check(Fact.BucketState f, long nowMicros) {
         List<Need> needs = new ArrayList<>();
         f.bucket()
                 .filter(bucket -> !bucket.trouble().isEmpty())
                 .filter(bucket ->
                         nowMicros - bucket.sinceMicros()
-                                >= HealthChecks.micros(HealthChecks.SILENT))
-                .ifPresent(bucket -> needs.add(behind(f.node(), bucket)));
+                                >= HealthChecks.micros(HealthChecks.OUTAGE_GRACE))
+                .ifPresent(bucket -> needs.add(uploadsFailing(f.node(), bucket)));
         f.bucket()
                 .filter(bucket -> bucket.trouble().isEmpty() && bucket.sinceMicros() > 0)
-                .filter(bucket -> nowMicros - bucket.sinceMicros() >= HealthChecks.micros(SLOW))
-                .ifPresent(bucket -> needs.add(slow(f, bucket)));
+                .filter(bucket ->
+                        nowMicros - bucket.sinceMicros() >= HealthChecks.micros(MAX_UPLOAD_LAG))
+                .ifPresent(bucket -> needs.add(uploadsLagging(f, bucket)));
         String location = f.bucket().map(HostHealthReport.BucketState::location).orElse("");
         for (DeviceResource device : f.devices()) {
             if (device.bucket().filter(wanted -> !wanted.toString().equals(location)).isPresent()) {
-                needs.add(elsewhere(f.node(), device, location));
+                needs.add(locationMismatch(f.node(), device, location));
             }
         }
         return needs;
     }
 
-    private static Need behind(String node, HostHealthReport.BucketState bucket) {
+    private static Need uploadsFailing(String node, HostHealthReport.BucketState bucket) {
         return new Need(
                 "bucket",
                 "node " + node,
                 "Uploads to the bucket of node %s have failed since %s. %s. Nothing is lost: %s are queued on the node's disk, and it keeps retrying"
                         .formatted(
                                 node,
-                                HealthChecks.time(bucket.sinceMicros()),
+                                HealthChecks.formatTime(bucket.sinceMicros()),
                                 bucket.trouble(),
                                 Sizes.of(bucket.waitingBytes())),
                 "holdfast storage attach --help");
     }
 
-    private static Need slow(Fact.BucketState f, HostHealthReport.BucketState bucket) {
+    private static Need uploadsLagging(Fact.BucketState f, HostHealthReport.BucketState bucket) {
         return new Need(
                 "bucket",
                 "node " + f.node(),
                 "Uploads to the bucket of node %s have lagged since %s: data arrives faster than the link can carry. Nothing is lost: %s are queued on the node's disk, ahead of all later backups%s"
                         .formatted(
                                 f.node(),
-                                HealthChecks.time(bucket.sinceMicros()),
+                                HealthChecks.formatTime(bucket.sinceMicros()),
                                 Sizes.of(bucket.waitingBytes()),
-                                SpaceHealthChecks.whoHasSent(
+                                SpaceHealthChecks.describeTopSenders(
                                         f.senders(), bucket.waitingBytes() / 2)),
                 "holdfast jobs");
     }
 
-    private static Need elsewhere(String node, DeviceResource device, String location) {
+    private static Need locationMismatch(String node, DeviceResource device, String location) {
         return new Need(
                 "device-elsewhere",
                 "device " + device.name(),

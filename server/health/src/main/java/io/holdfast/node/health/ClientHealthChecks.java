@@ -1,8 +1,8 @@
 package io.holdfast.node.health;
 
+import static io.holdfast.node.health.HealthChecks.formatDuration;
+import static io.holdfast.node.health.HealthChecks.formatTime;
 import static io.holdfast.node.health.HealthChecks.micros;
-import static io.holdfast.node.health.HealthChecks.span;
-import static io.holdfast.node.health.HealthChecks.time;
 
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
@@ -15,11 +15,11 @@ import java.util.Optional;
 /** The {@link HealthChecks} for one client's backups. Pure. */
 final class ClientHealthChecks {
     /** Long enough for a client's machine to reboot. */
-    private static final Duration REBOOT = Duration.ofMinutes(2);
+    private static final Duration AGENT_UNREACHABLE_GRACE = Duration.ofMinutes(2);
 
     private ClientHealthChecks() {}
 
-    static Optional<Need> silent(Fact.AgentSilent f, long nowMicros) {
+    static Optional<Need> agentUnreachable(Fact.AgentSilent f, long nowMicros) {
         if (f.neverReached()) {
             return Optional.of(
                     new Need(
@@ -32,7 +32,7 @@ final class ClientHealthChecks {
                                     + " has not answered yet. Install and start it, or correct the address",
                             "holdfast client show " + f.client()));
         }
-        if (nowMicros - f.sinceMicros() < micros(REBOOT)) {
+        if (nowMicros - f.sinceMicros() < micros(AGENT_UNREACHABLE_GRACE)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -44,31 +44,31 @@ final class ClientHealthChecks {
                                 + " at "
                                 + f.address()
                                 + " has not answered since "
-                                + time(f.sinceMicros())
+                                + formatTime(f.sinceMicros())
                                 + ": its next backup will fail. Start it, or its machine",
                         "holdfast client show " + f.client()));
     }
 
-    static Optional<Need> backup(Fact.Backup f) {
-        boolean goesOn = f.openMicros().filter(began -> began >= f.dueMicros()).isPresent();
-        if (goesOn || f.goodMicros() >= f.dueMicros()) {
+    static Optional<Need> scheduledBackupMissing(Fact.Backup f) {
+        boolean running = f.openMicros().filter(began -> began >= f.dueMicros()).isPresent();
+        if (running || f.goodMicros() >= f.dueMicros()) {
             return Optional.empty();
         }
         Optional<String> before =
                 f.openMicros()
                         .map(began ->
                                 "was skipped: the one started at "
-                                        + time(began)
+                                        + formatTime(began)
                                         + " is still running");
         return Optional.of(
                 new Need(
                         f.run().isEmpty() ? "missed-backup" : "failed-backup",
                         "client " + f.client(),
-                        hasNone(f.client(), f.goodMicros())
+                        noGoodBackupMessage(f.client(), f.goodMicros())
                                 + ": the backup scheduled for "
-                                + time(f.dueMicros())
+                                + formatTime(f.dueMicros())
                                 + " "
-                                + f.run().map(Run::words).or(() -> before).orElse("was missed"),
+                                + f.run().map(Run::summary).or(() -> before).orElse("was missed"),
                         f.openMicros().isPresent()
                                 ? "holdfast jobs"
                                 : f.run()
@@ -77,33 +77,33 @@ final class ClientHealthChecks {
                         f.run().map(run -> run.reason().word()).orElse(null)));
     }
 
-    static Need away(ClientResource roaming, long goodMicros, boolean revoked) {
+    static Need roamingTooLong(ClientResource roaming, long goodMicros, boolean revoked) {
         if (revoked) {
             return new Need(
                     "missed-backup",
                     "client " + roaming.name(),
-                    hasNone(roaming.name(), goodMicros)
+                    noGoodBackupMessage(roaming.name(), goodMicros)
                             + ": it is revoked. Enrol it again, or retire it",
                     "holdfast client enrol " + roaming.name());
         }
         return new Need(
                 "missed-backup",
                 "client " + roaming.name(),
-                hasNone(roaming.name(), goodMicros)
+                noGoodBackupMessage(roaming.name(), goodMicros)
                         + ": it roams, and its limit of "
                         + TimeSpan.of(roaming.awayLimit())
                         + " has passed. Connect it to the network, or raise --away-limit",
                 "holdfast client show " + roaming.name());
     }
 
-    static Need ofFuture(Fact.OfFuture f) {
+    static Need futureBackup(Fact.OfFuture f) {
         return new Need(
                 "future-backup",
                 "client " + f.client(),
                 "Client "
                         + f.client()
                         + " has a backup dated "
-                        + time(f.beganMicros())
+                        + formatTime(f.beganMicros())
                         + ", in the future: a clock was wrong. It does not"
                         + " count as recent; expire it once there is another",
                 "holdfast backups --client " + f.client());
@@ -113,34 +113,34 @@ final class ClientHealthChecks {
         return new Need(
                 "suspended",
                 "client " + f.client(),
-                hasNone(f.client(), f.goodMicros())
+                noGoodBackupMessage(f.client(), f.goodMicros())
                         + ", and gets none while site "
                         + f.active().word()
                         + " is active: it has no stand-in, and DR does not use its own agent. Start that, give it a stand-in (--dr-address), or fail back",
                 "holdfast switchover --to " + f.active().peer().word());
     }
 
-    static Need notGood(Fact.NotGood f) {
+    static Need failedBackup(Fact.NotGood f) {
         return new Need(
                 "failed-backup",
                 "client " + f.client(),
-                hasNone(f.client(), f.goodMicros())
+                noGoodBackupMessage(f.client(), f.goodMicros())
                         + ": the backup of "
-                        + time(f.beganMicros())
+                        + formatTime(f.beganMicros())
                         + " "
-                        + f.run().words(),
+                        + f.run().summary(),
                 "holdfast jobs " + f.run().job(),
                 f.run().reason().word());
     }
 
-    static Need leftOut(Fact.LeftOut f) {
+    static Need unreadableFiles(Fact.LeftOut f) {
         return new Need(
                 "incomplete-backup",
                 "client " + f.client(),
                 "The backup of client "
                         + f.client()
                         + " of "
-                        + time(f.beganMicros())
+                        + formatTime(f.beganMicros())
                         + " lacks "
                         + f.count()
                         + (f.count() == 1 ? " file or folder" : " files or folders")
@@ -148,44 +148,44 @@ final class ClientHealthChecks {
                 "holdfast jobs " + f.job());
     }
 
-    static Need warned(String client, Run run) {
+    static Need backupWithWarnings(String client, Run run) {
         return new Need(
                 "warned-backup",
                 "client " + client,
-                "The newest backup of client " + client + " is " + run.words(),
+                "The newest backup of client " + client + " is " + run.summary(),
                 "holdfast jobs " + run.job());
     }
 
-    static Need rpo(Fact.Rpo f) {
+    static Need rpoMissed(Fact.Rpo f) {
         return new Need(
                 "rpo",
                 "client " + f.client(),
                 "Client "
                         + f.client()
                         + " would lose "
-                        + span(f.losesMicros())
+                        + formatDuration(f.exposureMicros())
                         + " of changes; the policy of group "
                         + f.group()
                         + " allows "
                         + TimeSpan.of(f.target())
                         + (f.tooSlow()
                                 ? ". Its backups take "
-                                        + span(micros(f.takes()))
+                                        + formatDuration(micros(f.backupDuration()))
                                         + ", so the RPO cannot be met: raise it, or back up less"
                                 : ""),
                 "holdfast jobs --client " + f.client());
     }
 
-    static Need rto(Fact.Rto f) {
+    static Need rtoMissed(Fact.Rto f) {
         return new Need(
                 "rto",
                 "client " + f.client(),
                 "A restore of client "
                         + f.client()
                         + " would take "
-                        + span(micros(f.takes()))
+                        + formatDuration(micros(f.restoreDuration()))
                         + ", based on the restore of "
-                        + time(f.atMicros())
+                        + formatTime(f.atMicros())
                         + "; the policy of group "
                         + f.group()
                         + " allows "
@@ -194,19 +194,19 @@ final class ClientHealthChecks {
                 "holdfast client show " + f.client());
     }
 
-    static Need stranded(Fact.Stranded f) {
+    static Need strandedBackup(Fact.Stranded f) {
         return new Need(
                 "stranded-backup",
                 "client " + f.client(),
                 "The newest backup of client "
                         + f.client()
                         + ", of "
-                        + time(f.beganMicros())
+                        + formatTime(f.beganMicros())
                         + ", was made at the lost site and is not known to be here",
                 "holdfast loss-ledger");
     }
 
-    static Need empty(Fact.Empty f) {
+    static Need emptyBackup(Fact.Empty f) {
         return new Need(
                 "empty-backup",
                 "client " + f.client(),
@@ -216,7 +216,7 @@ final class ClientHealthChecks {
                 "holdfast jobs " + f.job());
     }
 
-    static Need afterFailed(Fact.AfterFailed f) {
+    static Need postHookFailed(Fact.AfterFailed f) {
         return new Need(
                 "program-failed",
                 "client " + f.client(),
@@ -226,10 +226,10 @@ final class ClientHealthChecks {
                 "holdfast jobs " + f.job());
     }
 
-    private static String hasNone(String client, long goodMicros) {
+    private static String noGoodBackupMessage(String client, long goodMicros) {
         return "Client "
                 + client
                 + " has no good backup"
-                + (goodMicros == 0 ? "" : " since " + time(goodMicros));
+                + (goodMicros == 0 ? "" : " since " + formatTime(goodMicros));
     }
 }

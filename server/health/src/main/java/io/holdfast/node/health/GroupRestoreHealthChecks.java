@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /** The {@link HealthChecks} for group restores. Pure. */
 public final class GroupRestoreHealthChecks {
     /** Older restores appear only in {@code holdfast group restores}. */
-    private static final Duration TOLD = Duration.ofDays(1);
+    private static final Duration MAX_REPORTED_AGE = Duration.ofDays(1);
 
     private GroupRestoreHealthChecks() {}
 
@@ -24,14 +24,16 @@ public final class GroupRestoreHealthChecks {
         GroupRestoreRecord.all(state).reversed().stream()
                 .filter(job -> !job.terms().dryRun())
                 .filter(job -> job.state().hasEnded() && job.state() != GroupState.CANCELLED)
-                .sorted(Comparator.comparingLong(job -> job.course().endedMicros()))
+                .sorted(Comparator.comparingLong(job -> job.progress().endedMicros()))
                 .forEach(job -> last.put(job.terms().to(), job));
         return last.values().stream()
                 .filter(job -> job.state() == GroupState.INCOMPLETE)
-                .filter(job -> nowMicros - job.course().endedMicros() <= HealthChecks.micros(TOLD))
+                .filter(job ->
+                        nowMicros - job.progress().endedMicros()
+                                <= HealthChecks.micros(MAX_REPORTED_AGE))
                 .<HealthChecks.Fact>map(job ->
                         new HealthChecks.Fact.GroupIncomplete(
-                                job.view(state, false), job.course().endedMicros()))
+                                job.toView(state, false), job.progress().endedMicros()))
                 .toList();
     }
 
@@ -41,7 +43,8 @@ public final class GroupRestoreHealthChecks {
                 "group-incomplete",
                 "group " + job.to(),
                 "The restore of group '%s' has ended incomplete at %s: %s"
-                        .formatted(job.to(), HealthChecks.time(f.endedMicros()), job.summary()),
+                        .formatted(
+                                job.to(), HealthChecks.formatTime(f.endedMicros()), job.summary()),
                 "holdfast group restores " + job.id());
     }
 }

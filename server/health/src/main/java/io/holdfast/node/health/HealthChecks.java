@@ -35,27 +35,27 @@ import java.util.concurrent.TimeUnit;
  */
 public final class HealthChecks {
     /** A scheduled backup starts within this time, even if a new leader has to take over first. */
-    public static final Duration LATE = Duration.ofMinutes(5);
+    public static final Duration BACKUP_START_GRACE = Duration.ofMinutes(5);
 
     /** Synchronized clocks agree within a second, and an operator's signature is valid for five minutes. */
-    static final Duration CLOCK = Duration.ofMinutes(1);
+    static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
     /** A disk that is forecast to fill within this time is reported. */
-    static final Duration FULL = Duration.ofDays(7);
+    static final Duration DISK_FULL_HORIZON = Duration.ofDays(7);
 
     /** Long enough for a node to restart. */
-    static final Duration SILENT = Duration.ofMinutes(1);
+    static final Duration OUTAGE_GRACE = Duration.ofMinutes(1);
 
     /** Longer than a brief outage of the WAN link. */
-    static final Duration ABSENT = Duration.ofSeconds(10);
+    static final Duration LINK_OUTAGE_GRACE = Duration.ofSeconds(10);
 
     /** Chunks are replicated as they are written, so a backup should be at both sites this long after its end. */
-    static final Duration SHIPPED = Duration.ofMinutes(10);
+    static final Duration MAX_REPLICATION_LAG = Duration.ofMinutes(10);
 
     /** A long first backup may legitimately block deletion for this long. */
-    static final Duration KEPT = Duration.ofDays(3);
+    static final Duration MAX_DELETION_DELAY = Duration.ofDays(3);
 
-    private static final int MAX_SAID = 120;
+    private static final int MAX_MESSAGE_CHARS = 120;
 
     private HealthChecks() {}
 
@@ -67,17 +67,17 @@ public final class HealthChecks {
      */
     record Run(String job, String state, EndReason reason, String message) {
         /** Returns one short line. The client's text is quoted, so that it cannot pass for the server's advice. */
-        String words() {
-            String said = message.replaceAll("[\\s\"]+", " ").strip();
-            return said.isEmpty() ? state : state + ", \"" + shortened(said) + "\"";
+        String summary() {
+            String text = message.replaceAll("[\\s\"]+", " ").strip();
+            return text.isEmpty() ? state : state + ", \"" + shortened(text) + "\"";
         }
 
         /** Cuts a long message after a sentence, if one ends near the limit. */
-        private static String shortened(String said) {
-            int end = said.lastIndexOf(". ", MAX_SAID);
-            return said.length() > MAX_SAID && end > MAX_SAID / 2
-                    ? said.substring(0, end)
-                    : LogSanitizer.of(said, MAX_SAID);
+        private static String shortened(String text) {
+            int end = text.lastIndexOf(". ", MAX_MESSAGE_CHARS);
+            return text.length() > MAX_MESSAGE_CHARS && end > MAX_MESSAGE_CHARS / 2
+                    ? text.substring(0, end)
+                    : LogSanitizer.of(text, MAX_MESSAGE_CHARS);
         }
     }
 
@@ -140,8 +140,8 @@ public final class HealthChecks {
                 String client,
                 String group,
                 Duration target,
-                long losesMicros,
-                Duration takes,
+                long exposureMicros,
+                Duration backupDuration,
                 boolean tooSlow)
                 implements Fact {}
 
@@ -150,7 +150,12 @@ public final class HealthChecks {
          *
          * @param atMicros when the restore began on which the estimate is based
          */
-        record Rto(String client, String group, Duration target, Duration takes, long atMicros)
+        record Rto(
+                String client,
+                String group,
+                Duration target,
+                Duration restoreDuration,
+                long atMicros)
                 implements Fact {}
 
         /**
@@ -179,7 +184,7 @@ public final class HealthChecks {
                                 new NotShipped(
                                         behind.size(),
                                         oldest.endedMicros(),
-                                        ClientNames.of(state, oldest.row().orElseThrow()),
+                                        ClientNames.currentName(state, oldest.row().orElseThrow()),
                                         !awaited.isEmpty()));
             }
         }
@@ -220,7 +225,7 @@ public final class HealthChecks {
          *
          * @param lastSeenMicros when it last responded; 0 for never
          */
-        record UnreachableNode(String node, Site site, long heardMicros) implements Fact {}
+        record UnreachableNode(String node, Site site, long lastSeenMicros) implements Fact {}
 
         /** A node's disk. For a store's disk, also whether it refuses backups, and the clients that have uploaded most. */
         record Disk(
@@ -242,7 +247,7 @@ public final class HealthChecks {
         record Index(String node, long chunks, long free) implements Fact {}
 
         /** The offset of each node's clock from that of one reference node. */
-        record Clocks(Map<String, Long> ahead) implements Fact {}
+        record Clocks(Map<String, Long> offsetMicrosByNode) implements Fact {}
 
         /** A web console that has fallen back to the node's own certificate ({@code runs}), or has not started. */
         record Console(String node, boolean runs, String why) implements Fact {}
@@ -258,10 +263,10 @@ public final class HealthChecks {
         record Stated(Need need) implements Fact {}
 
         /** An alert that a node cannot send. */
-        record UnsentAlert(String node, HostHealthReport.UnsentAlert mute) implements Fact {}
+        record UnsentAlert(String node, HostHealthReport.UnsentAlert failure) implements Fact {}
 
         /** A certificate that expires soon. */
-        record Certificate(HostHealthReport.ExpiringCertificate ending) implements Fact {}
+        record Certificate(HostHealthReport.ExpiringCertificate certificate) implements Fact {}
 
         /**
          * A client that is backed up by schedule.
@@ -313,7 +318,7 @@ public final class HealthChecks {
         record PendingApproval(UUID request, String by, String what) implements Fact {}
 
         /** A data-owner issue with the named client, owner or portal. */
-        record OfOwners(OwnerHealthChecks.Topic matter, String name, long micros) implements Fact {}
+        record OfOwners(OwnerHealthChecks.Topic topic, String name, long micros) implements Fact {}
 
         /** The last restore of a group, after which some device lacks its settings. */
         record GroupIncomplete(GroupRestore job, long endedMicros) implements Fact {}
@@ -336,14 +341,15 @@ public final class HealthChecks {
     }
 
     /** One line for each thing that needs attention, in the order of the facts. */
-    public static List<Need> of(List<Fact> facts, long nowMicros) {
+    public static List<Need> evaluate(List<Fact> facts, long nowMicros) {
         List<Need> needs = new ArrayList<>();
         for (Fact fact : facts) {
             switch (fact) {
-                case Fact.UnconfirmedSite f -> needs.add(waits(f));
-                case Fact.ActiveSilent f -> activeSilent(f, nowMicros).ifPresent(needs::add);
-                case Fact.Leaving f -> needs.add(leaving(f));
-                case Fact.AtRisk f -> needs.add(atRisk(f));
+                case Fact.UnconfirmedSite f -> needs.add(awaitingConfirmation(f));
+                case Fact.ActiveSilent f ->
+                        activeSiteUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.Leaving f -> needs.add(siteLeaving(f));
+                case Fact.AtRisk f -> needs.add(rpoAtRisk(f));
                 case Fact.Fenced f ->
                         needs.add(
                                 new Need(
@@ -371,7 +377,7 @@ public final class HealthChecks {
                                         "Storage "
                                                 + f.storage()
                                                 + " has been lost since "
-                                                + time(f.sinceMicros())
+                                                + formatTime(f.sinceMicros())
                                                 + ": its jobs use the store of site "
                                                 + f.servedAt().word()
                                                 + "; fail back once it is repaired",
@@ -394,7 +400,7 @@ public final class HealthChecks {
                                         "store of site " + f.site().word(),
                                         "Store of site " + f.site().word() + ": " + f.what(),
                                         "holdfast verify"));
-                case Fact.MemberAbsent f -> needs.add(PoolHealthChecks.absent(f));
+                case Fact.MemberAbsent f -> needs.add(PoolHealthChecks.memberAbsent(f));
                 case Fact.SetAside f ->
                         needs.add(
                                 new Need(
@@ -402,47 +408,49 @@ public final class HealthChecks {
                                         "catalog",
                                         f.what(),
                                         "holdfast storage list"));
-                case Fact.RecordNotCopied f -> needs.add(StateOnDiskHealthChecks.notCopied(f));
-                case Fact.AuditNotKept f -> needs.add(StateOnDiskHealthChecks.auditNotKept(f));
-                case Fact.UnreachableNode f -> silent(f, nowMicros).ifPresent(needs::add);
-                case Fact.Unanswered f -> unanswered(f, nowMicros).ifPresent(needs::add);
-                case Fact.NotShipped f -> notShipped(f, nowMicros).ifPresent(needs::add);
+                case Fact.RecordNotCopied f -> needs.add(StateOnDiskHealthChecks.stateNotCopied(f));
+                case Fact.AuditNotKept f -> needs.add(StateOnDiskHealthChecks.auditNotWritten(f));
+                case Fact.UnreachableNode f -> nodeUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.Unanswered f -> serviceUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.NotShipped f -> notReplicated(f, nowMicros).ifPresent(needs::add);
                 case Fact.CollectionFailed f -> needs.add(collectionFailed(f));
-                case Fact.Stranded f -> needs.add(ClientHealthChecks.stranded(f));
-                case Fact.Empty f -> needs.add(ClientHealthChecks.empty(f));
-                case Fact.AfterFailed f -> needs.add(ClientHealthChecks.afterFailed(f));
-                case Fact.Disk f -> SpaceHealthChecks.disk(f, nowMicros).ifPresent(needs::add);
-                case Fact.UnsentAlert f -> needs.add(mute(f));
-                case Fact.BucketState f -> needs.addAll(BucketHealthChecks.of(f, nowMicros));
-                case Fact.Index f -> index(f).ifPresent(needs::add);
+                case Fact.Stranded f -> needs.add(ClientHealthChecks.strandedBackup(f));
+                case Fact.Empty f -> needs.add(ClientHealthChecks.emptyBackup(f));
+                case Fact.AfterFailed f -> needs.add(ClientHealthChecks.postHookFailed(f));
+                case Fact.Disk f -> SpaceHealthChecks.checkDisk(f, nowMicros).ifPresent(needs::add);
+                case Fact.UnsentAlert f -> needs.add(alertUnsent(f));
+                case Fact.BucketState f -> needs.addAll(BucketHealthChecks.check(f, nowMicros));
+                case Fact.Index f -> indexNearlyFull(f).ifPresent(needs::add);
                 case Fact.ClockJumped f -> needs.add(NodeHealthChecks.clockJumped(f));
-                case Fact.Clocks f -> needs.addAll(NodeHealthChecks.clocks(f));
-                case Fact.Flooded f -> needs.add(NodeHealthChecks.flooded(f));
+                case Fact.Clocks f -> needs.addAll(NodeHealthChecks.skewedClocks(f));
+                case Fact.Flooded f -> needs.add(NodeHealthChecks.portFlooded(f));
                 case Fact.Stated f -> needs.add(f.need());
-                case Fact.Console f -> needs.add(NodeHealthChecks.console(f));
+                case Fact.Console f -> needs.add(NodeHealthChecks.consoleProblem(f));
                 case Fact.AgentSilent f ->
-                        ClientHealthChecks.silent(f, nowMicros).ifPresent(needs::add);
-                case Fact.Certificate f -> needs.add(certificate(f.ending(), nowMicros));
-                case Fact.Backup f -> ClientHealthChecks.backup(f).ifPresent(needs::add);
-                case Fact.OfFuture f -> needs.add(ClientHealthChecks.ofFuture(f));
+                        ClientHealthChecks.agentUnreachable(f, nowMicros).ifPresent(needs::add);
+                case Fact.Certificate f ->
+                        needs.add(certificateExpiring(f.certificate(), nowMicros));
+                case Fact.Backup f ->
+                        ClientHealthChecks.scheduledBackupMissing(f).ifPresent(needs::add);
+                case Fact.OfFuture f -> needs.add(ClientHealthChecks.futureBackup(f));
                 case Fact.Suspended f -> needs.add(ClientHealthChecks.suspended(f));
-                case Fact.NotGood f -> needs.add(ClientHealthChecks.notGood(f));
-                case Fact.LeftOut f -> needs.add(ClientHealthChecks.leftOut(f));
-                case Fact.Rpo f -> needs.add(ClientHealthChecks.rpo(f));
-                case Fact.Rto f -> needs.add(ClientHealthChecks.rto(f));
-                case Fact.PendingApproval f -> needs.add(AccessHealthChecks.asked(f));
-                case Fact.OfOwners f -> needs.add(OwnerHealthChecks.of(f, nowMicros));
-                case Fact.Undeletable f -> kept(f, nowMicros).ifPresent(needs::add);
-                case Fact.Marked f -> needs.add(BackupMarkHealthChecks.marked(f));
+                case Fact.NotGood f -> needs.add(ClientHealthChecks.failedBackup(f));
+                case Fact.LeftOut f -> needs.add(ClientHealthChecks.unreadableFiles(f));
+                case Fact.Rpo f -> needs.add(ClientHealthChecks.rpoMissed(f));
+                case Fact.Rto f -> needs.add(ClientHealthChecks.rtoMissed(f));
+                case Fact.PendingApproval f -> needs.add(AccessHealthChecks.pendingApproval(f));
+                case Fact.OfOwners f -> needs.add(OwnerHealthChecks.check(f, nowMicros));
+                case Fact.Undeletable f -> deletionBlocked(f, nowMicros).ifPresent(needs::add);
+                case Fact.Marked f -> needs.add(BackupMarkHealthChecks.markedBackup(f));
                 case Fact.GroupIncomplete f -> needs.add(GroupRestoreHealthChecks.incomplete(f));
                 case Fact.NotPushed f -> needs.add(MethodHealthChecks.notPushed(f));
-                case Fact.Alarm f -> AlarmHealthChecks.of(f, nowMicros).ifPresent(needs::add);
+                case Fact.Alarm f -> AlarmHealthChecks.check(f, nowMicros).ifPresent(needs::add);
             }
         }
         return List.copyOf(needs);
     }
 
-    private static Need waits(Fact.UnconfirmedSite f) {
+    private static Need awaitingConfirmation(Fact.UnconfirmedSite f) {
         String site = f.site().word();
         if (f.isNew()) {
             return new Need(
@@ -468,8 +476,8 @@ public final class HealthChecks {
                 "holdfast failover --site " + site);
     }
 
-    private static Optional<Need> activeSilent(Fact.ActiveSilent f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+    private static Optional<Need> activeSiteUnreachable(Fact.ActiveSilent f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(LINK_OUTAGE_GRACE)) {
             return Optional.empty();
         }
         String site = f.active().word();
@@ -480,7 +488,7 @@ public final class HealthChecks {
                         "Site "
                                 + site
                                 + ", which is active, has not answered since "
-                                + time(f.sinceMicros())
+                                + formatTime(f.sinceMicros())
                                 + ": its state is unknown, and backups may have"
                                 + " stopped. Start it again; if it is lost, take over"
                                 + (f.automatic()
@@ -489,7 +497,7 @@ public final class HealthChecks {
                         "holdfast failover"));
     }
 
-    private static Need leaving(Fact.Leaving f) {
+    private static Need siteLeaving(Fact.Leaving f) {
         String site = f.site().word();
         return new Need(
                 "site-leaves",
@@ -503,12 +511,12 @@ public final class HealthChecks {
                 "holdfast site remove " + site);
     }
 
-    private static Need atRisk(Fact.AtRisk f) {
+    private static Need rpoAtRisk(Fact.AtRisk f) {
         return new Need(
                 "rpo-at-risk",
                 "replication",
                 "RPO AT RISK since "
-                        + time(f.sinceMicros())
+                        + formatTime(f.sinceMicros())
                         + ": replication is "
                         + f.replication()
                         + ", "
@@ -529,8 +537,8 @@ public final class HealthChecks {
                                 : "holdfast storage list");
     }
 
-    private static Optional<Need> silent(Fact.UnreachableNode f, long nowMicros) {
-        if (nowMicros - f.heardMicros() < micros(SILENT)) {
+    private static Optional<Need> nodeUnreachable(Fact.UnreachableNode f, long nowMicros) {
+        if (nowMicros - f.lastSeenMicros() < micros(OUTAGE_GRACE)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -541,15 +549,16 @@ public final class HealthChecks {
                                 + f.node()
                                 + " of site "
                                 + f.site().word()
-                                + (f.heardMicros() == 0
+                                + (f.lastSeenMicros() == 0
                                         ? " has not answered yet"
-                                        : " has not answered since " + time(f.heardMicros()))
+                                        : " has not answered since "
+                                                + formatTime(f.lastSeenMicros()))
                                 + "; start it there",
                         NodeStartHint.command(f.node())));
     }
 
-    private static Optional<Need> unanswered(Fact.Unanswered f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(ABSENT)) {
+    private static Optional<Need> serviceUnreachable(Fact.Unanswered f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(LINK_OUTAGE_GRACE)) {
             return Optional.empty();
         }
         String subject = f.type() + " " + f.endpoint();
@@ -558,7 +567,10 @@ public final class HealthChecks {
                         "unreachable",
                         subject,
                         "The %s of site %s has not answered since %s: no backup gets there."
-                                        .formatted(subject, f.site().word(), time(f.sinceMicros()))
+                                        .formatted(
+                                                subject,
+                                                f.site().word(),
+                                                formatTime(f.sinceMicros()))
                                 + " Check its address, and that no firewall closes its port",
                         f.site() == Site.DR
                                 ? "holdfast replication list"
@@ -567,8 +579,8 @@ public final class HealthChecks {
                                         : "holdfast device list"));
     }
 
-    private static Optional<Need> notShipped(Fact.NotShipped f, long nowMicros) {
-        if (nowMicros - f.endedMicros() < micros(SHIPPED)) {
+    private static Optional<Need> notReplicated(Fact.NotShipped f, long nowMicros) {
+        if (nowMicros - f.endedMicros() < micros(MAX_REPLICATION_LAG)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -576,7 +588,7 @@ public final class HealthChecks {
                         "not-shipped",
                         "replication",
                         "RPO AT RISK since "
-                                + time(f.endedMicros())
+                                + formatTime(f.endedMicros())
                                 + ": "
                                 + f.pieces()
                                 + (f.pieces() == 1 ? " backup has" : " backups have")
@@ -598,16 +610,16 @@ public final class HealthChecks {
                 "holdfast gc status");
     }
 
-    private static Need mute(Fact.UnsentAlert f) {
-        String alert = f.mute().alert();
+    private static Need alertUnsent(Fact.UnsentAlert f) {
+        String alert = f.failure().alert();
         return new Need(
                 "alert-fails",
                 "alert " + alert + " at node " + f.node(),
-                "Node " + f.node() + " cannot send alert " + alert + ": " + f.mute().why(),
+                "Node " + f.node() + " cannot send alert " + alert + ": " + f.failure().why(),
                 "holdfast alert test " + alert);
     }
 
-    private static Optional<Need> index(Fact.Index f) {
+    private static Optional<Need> indexNearlyFull(Fact.Index f) {
         if (f.free() > (f.chunks() + f.free()) / 10) {
             return Optional.empty();
         }
@@ -626,26 +638,27 @@ public final class HealthChecks {
                         "holdfast jobs"));
     }
 
-    private static Need certificate(HostHealthReport.ExpiringCertificate ending, long nowMicros) {
-        boolean ofAgent = ending.identity().startsWith("agent/");
+    private static Need certificateExpiring(
+            HostHealthReport.ExpiringCertificate certificate, long nowMicros) {
+        boolean ofAgent = certificate.identity().startsWith("agent/");
         return new Need(
                 "certificate",
-                ending.identity(),
+                certificate.identity(),
                 "The certificate of "
-                        + ending.name()
-                        + (ending.untilMicros() <= nowMicros ? " expired at " : " expires at ")
-                        + time(ending.untilMicros())
+                        + certificate.name()
+                        + (certificate.untilMicros() <= nowMicros ? " expired at " : " expires at ")
+                        + formatTime(certificate.untilMicros())
                         + (ofAgent
                                 ? ": "
-                                        + (ending.problem().isEmpty()
+                                        + (certificate.problem().isEmpty()
                                                 ? "renewal is late"
-                                                : ending.problem())
+                                                : certificate.problem())
                                 : ""),
                 ofAgent ? "holdfast certificates" : "holdfast certificates renew");
     }
 
-    private static Optional<Need> kept(Fact.Undeletable f, long nowMicros) {
-        if (nowMicros - f.sinceMicros() < micros(KEPT)) {
+    private static Optional<Need> deletionBlocked(Fact.Undeletable f, long nowMicros) {
+        if (nowMicros - f.sinceMicros() < micros(MAX_DELETION_DELAY)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -657,7 +670,7 @@ public final class HealthChecks {
                                 + " at site "
                                 + f.site().word()
                                 + " has deleted nothing since "
-                                + time(f.sinceMicros())
+                                + formatTime(f.sinceMicros())
                                 + ": it waits for jobs that began before"
                                 + (f.clients().isEmpty()
                                         ? ""
@@ -671,14 +684,14 @@ public final class HealthChecks {
     }
 
     /** Formats a time in UTC, to the second. */
-    static String time(long micros) {
+    static String formatTime(long micros) {
         return Instant.EPOCH
                 .plus(micros, ChronoUnit.MICROS)
                 .truncatedTo(ChronoUnit.SECONDS)
                 .toString();
     }
 
-    static String span(long micros) {
+    static String formatDuration(long micros) {
         Duration d = Duration.ofSeconds(Math.round(micros / 1e6));
         return d.toDays() > 1
                 ? d.toDays() + " days"

@@ -19,10 +19,10 @@ import java.util.Optional;
 public final class MachineHealthChecks {
     private MachineHealthChecks() {}
 
-    public static List<HealthChecks.Fact> facts(StateQueries lookup) {
-        return lookup.clients().stream()
+    public static List<HealthChecks.Fact> facts(StateQueries queries) {
+        return queries.clients().stream()
                 .filter(client -> !client.view().retired())
-                .flatMap(client -> need(lookup.state(), client).stream())
+                .flatMap(client -> check(queries.state(), client).stream())
                 .<HealthChecks.Fact>map(HealthChecks.Fact.Stated::new)
                 .toList();
     }
@@ -31,14 +31,14 @@ public final class MachineHealthChecks {
      * Names the clients whose machine has taken over but has no backup yet. Only a note, so that {@code status} exits with 0
      * after a healthy switchover.
      */
-    public static Optional<String> note(StateQueries lookup) {
-        ClusterState state = lookup.state();
+    public static Optional<String> takeoverNote(StateQueries queries) {
+        ClusterState state = queries.state();
         List<String> names =
-                lookup.clients().stream()
+                queries.clients().stream()
                         .filter(client ->
                                 !client.view().retired()
-                                        && !unconfirmed(state, client).isEmpty()
-                                        && need(state, client).isEmpty())
+                                        && !unconfirmedSources(state, client).isEmpty()
+                                        && check(state, client).isEmpty())
                         .map(client -> client.view().name())
                         .toList();
         return names.isEmpty()
@@ -47,24 +47,25 @@ public final class MachineHealthChecks {
                         "The machine that has taken over may have outdated data, for %s: %s. Restore onto it before you start its applications; see: holdfast client confirm --help"
                                 .formatted(
                                         Counts.of(names.size(), "client"),
-                                        AgentReportTruncator.line(String.join(", ", names))));
+                                        AgentReportTruncator.truncateLine(
+                                                String.join(", ", names))));
     }
 
     /** The sources for which the machine at the active site is not in service. */
-    static List<String> unconfirmed(ClusterState state, StateQueries.Client client) {
+    static List<String> unconfirmedSources(ClusterState state, StateQueries.Client client) {
         MachinesInService machines = MachinesInService.of(state, client.id());
         return machines
-                .unconfirmed(
+                .unconfirmedSources(
                         client.view().sources(),
-                        MachinesInService.addressed(client.view(), state.epoch().site()),
+                        MachinesInService.addressedMachine(client.view(), state.epoch().site()),
                         Long.MAX_VALUE)
                 .stream()
                 .filter(source -> !machines.isReplicated(source))
                 .toList();
     }
 
-    private static Optional<StatusView.Need> need(ClusterState state, StateQueries.Client client) {
-        List<String> sources = unconfirmed(state, client);
+    private static Optional<StatusView.Need> check(ClusterState state, StateQueries.Client client) {
+        List<String> sources = unconfirmedSources(state, client);
         if (sources.isEmpty()) {
             return Optional.empty();
         }
@@ -72,7 +73,7 @@ public final class MachineHealthChecks {
         return state.jobsOf(client.id()).stream()
                 .filter(job ->
                         job.epoch().equals(state.epoch())
-                                && !JobMachine.isOther(job)
+                                && !JobMachine.isOnOtherMachine(job)
                                 && BackupFactsReader.isUnconfirmed(state, job))
                 .findFirst()
                 .map(job ->
@@ -84,7 +85,7 @@ public final class MachineHealthChecks {
                                                 name,
                                                 BackupFacts.of(job.row().orElseThrow())
                                                         .machineName(),
-                                                AgentReportTruncator.line(
+                                                AgentReportTruncator.truncateLine(
                                                         String.join(", ", sources)),
                                                 restoreAdvice(name, sources.getFirst())),
                                 "holdfast client confirm " + name));

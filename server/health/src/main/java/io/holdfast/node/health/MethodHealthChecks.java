@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /** The {@link HealthChecks} for methods that do not reach agents. Pure. */
 public final class MethodHealthChecks {
-    private static final int MOST_NAMED = 5;
+    private static final int MAX_NAMED_CLIENTS = 5;
 
     private MethodHealthChecks() {}
 
@@ -24,7 +24,7 @@ public final class MethodHealthChecks {
 
     static Need notPushed(HealthChecks.Fact.NotPushed f) {
         Check first = f.checks().getFirst();
-        int more = f.checks().size() - MOST_NAMED;
+        int more = f.checks().size() - MAX_NAMED_CLIENTS;
         boolean alike = f.checks().stream().map(Check::problem).distinct().count() == 1;
         return new Need(
                 "not-pushed",
@@ -34,7 +34,7 @@ public final class MethodHealthChecks {
                                 first.method(),
                                 f.checks().size() > 1 ? "clients" : "client",
                                 f.checks().stream()
-                                        .limit(MOST_NAMED)
+                                        .limit(MAX_NAMED_CLIENTS)
                                         .map(Check::client)
                                         .collect(Collectors.joining(", ")),
                                 more > 0 ? " and " + more + " more" : "",

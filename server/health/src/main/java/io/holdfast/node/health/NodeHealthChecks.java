@@ -1,8 +1,8 @@
 package io.holdfast.node.health;
 
-import static io.holdfast.node.health.HealthChecks.CLOCK;
+import static io.holdfast.node.health.HealthChecks.MAX_CLOCK_SKEW;
+import static io.holdfast.node.health.HealthChecks.formatDuration;
 import static io.holdfast.node.health.HealthChecks.micros;
-import static io.holdfast.node.health.HealthChecks.span;
 
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.health.HealthChecks.Fact;
@@ -15,7 +15,7 @@ import java.util.TreeMap;
 final class NodeHealthChecks {
     private NodeHealthChecks() {}
 
-    static Need console(Fact.Console f) {
+    static Need consoleProblem(Fact.Console f) {
         return new Need(
                 "console",
                 "node " + f.node(),
@@ -29,7 +29,7 @@ final class NodeHealthChecks {
                 "holdfast node show " + f.node());
     }
 
-    static Need flooded(Fact.Flooded f) {
+    static Need portFlooded(Fact.Flooded f) {
         String port = f.flood().port() + " of node " + f.node();
         String who = f.flood().who();
         return new Need(
@@ -48,34 +48,34 @@ final class NodeHealthChecks {
     }
 
     /** Reports the clocks that deviate from the median. With only two nodes, reports the one that is ahead and names both. */
-    static List<Need> clocks(Fact.Clocks f) {
+    static List<Need> skewedClocks(Fact.Clocks f) {
         List<Map.Entry<String, Long>> sorted =
-                new TreeMap<>(f.ahead())
+                new TreeMap<>(f.offsetMicrosByNode())
                         .entrySet().stream().sorted(Map.Entry.comparingByValue()).toList();
         if (sorted.isEmpty()) {
             return List.of();
         }
-        Map.Entry<String, Long> middle = sorted.get((sorted.size() - 1) / 2);
+        Map.Entry<String, Long> median = sorted.get((sorted.size() - 1) / 2);
         return sorted.stream()
-                .filter(e -> Math.abs(e.getValue() - middle.getValue()) >= micros(CLOCK))
+                .filter(e -> Math.abs(e.getValue() - median.getValue()) >= micros(MAX_CLOCK_SKEW))
                 .sorted(Map.Entry.comparingByKey(Comparator.naturalOrder()))
-                .map(e -> clock(e, middle, sorted.size()))
+                .map(e -> clockSkew(e, median, sorted.size()))
                 .toList();
     }
 
-    private static Need clock(
-            Map.Entry<String, Long> off, Map.Entry<String, Long> middle, int nodes) {
-        long ahead = off.getValue() - middle.getValue();
+    private static Need clockSkew(
+            Map.Entry<String, Long> skewed, Map.Entry<String, Long> median, int nodes) {
+        long ahead = skewed.getValue() - median.getValue();
         return new Need(
                 "clock",
-                "node " + off.getKey(),
+                "node " + skewed.getKey(),
                 "The clock of node "
-                        + off.getKey()
+                        + skewed.getKey()
                         + " is "
-                        + span(Math.abs(ahead))
+                        + formatDuration(Math.abs(ahead))
                         + (ahead > 0 ? " ahead of" : " behind")
                         + " the clock of node "
-                        + middle.getKey()
+                        + median.getKey()
                         + (nodes == 2 ? "; one of the two is wrong" : ""),
                 "timedatectl set-ntp true");
     }
@@ -87,7 +87,7 @@ final class NodeHealthChecks {
                 "The clock of node "
                         + f.node()
                         + " has jumped ahead, or its machine was off for long. No backup expires for "
-                        + span(f.pauseMicros())
+                        + formatDuration(f.pauseMicros())
                         + ". Correct the clock, or confirm that it is right",
                 "holdfast retention confirm-clock");
     }

@@ -22,13 +22,13 @@ public final class OwnerHealthChecks {
         PORTAL_ENDS
     }
 
-    static Need of(HealthChecks.Fact.OfOwners f, long nowMicros) {
+    static Need check(HealthChecks.Fact.OfOwners f, long nowMicros) {
         String name = f.name();
         String client = "client " + name;
         String ends =
                 (f.micros() > nowMicros ? " expires at " : " expired at ")
-                        + HealthChecks.time(f.micros());
-        return switch (f.matter()) {
+                        + HealthChecks.formatTime(f.micros());
+        return switch (f.topic()) {
             case NOT_CERTIFIED ->
                     new Need(
                             "not-certified",
@@ -36,7 +36,7 @@ public final class OwnerHealthChecks {
                             "The owner of "
                                     + client
                                     + " is not satisfied with the restore test of "
-                                    + HealthChecks.time(f.micros()),
+                                    + HealthChecks.formatTime(f.micros()),
                             "holdfast owner messages " + name);
             case TEST_DUE ->
                     new Need(
@@ -54,7 +54,7 @@ public final class OwnerHealthChecks {
                             "The owner of "
                                     + client
                                     + " has been waiting for an answer since "
-                                    + HealthChecks.time(f.micros()),
+                                    + HealthChecks.formatTime(f.micros()),
                             "holdfast owner messages " + name);
             case DECLINED ->
                     new Need(

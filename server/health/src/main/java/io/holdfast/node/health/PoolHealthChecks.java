@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
 public final class PoolHealthChecks {
     private PoolHealthChecks() {}
 
-    public static List<Fact> facts(StateQueries lookup) {
+    public static List<Fact> facts(StateQueries queries) {
         List<Fact> facts = new ArrayList<>();
-        for (PoolResource pool : PoolQueries.of(lookup.state())) {
-            for (AbsentMember member : PoolQueries.absent(lookup.state(), pool)) {
+        for (PoolResource pool : PoolQueries.all(queries.state())) {
+            for (AbsentMember member : PoolQueries.absentMembers(queries.state(), pool)) {
                 boolean inPool = pool.member(member.node()).isPresent();
-                lookup.devices().stream()
+                queries.devices().stream()
                         .filter(device -> device.storages().contains(member.node()))
                         .forEach(
                                 device -> facts.add(new Fact.MemberAbsent(member, device, inPool)));
@@ -29,7 +29,7 @@ public final class PoolHealthChecks {
         return facts;
     }
 
-    static Need absent(Fact.MemberAbsent f) {
+    static Need memberAbsent(Fact.MemberAbsent f) {
         AbsentMember member = f.member();
         String node = member.node();
         String remove =
@@ -45,7 +45,7 @@ public final class PoolHealthChecks {
                 "stop it, move the contents of its data/store away, and start it; it then prints the command for a new store";
         return switch (member.state()) {
             case WAITING ->
-                    need(
+                    memberProblem(
                             node,
                             away
                                     + f.device()
@@ -59,7 +59,7 @@ public final class PoolHealthChecks {
                                     + ". To keep it, start it",
                             NodeStartHint.command(node));
             case BLOCKED ->
-                    need(
+                    memberProblem(
                             node,
                             away
                                     + "is not rebuilt, because "
@@ -68,18 +68,18 @@ public final class PoolHealthChecks {
                             NodeStartHint.command(node));
             case EVICTED ->
                     f.inPool()
-                            ? need(
+                            ? memberProblem(
                                     node,
                                     away
                                             + "is being rebuilt on the others. If it returns first, it stays a member",
                                     "holdfast storage pool")
-                            : need(
+                            : memberProblem(
                                     node,
                                     away
                                             + "was rebuilt on the others. If it returns, it joins again once its store is empty. If it is gone for good, remove it",
                                     remove);
             case RETURNED ->
-                    need(
+                    memberProblem(
                             node,
                             "is back, but its share was rebuilt meanwhile. To remove it: %s. To let it join again, %s"
                                     .formatted(remove, rejoin),
@@ -87,7 +87,8 @@ public final class PoolHealthChecks {
         };
     }
 
-    private static Need need(String node, String what, String next) {
-        return new Need("pool-member", "node " + node, "Pool member " + node + " " + what, next);
+    private static Need memberProblem(String node, String description, String command) {
+        return new Need(
+                "pool-member", "node " + node, "Pool member " + node + " " + description, command);
     }
 }

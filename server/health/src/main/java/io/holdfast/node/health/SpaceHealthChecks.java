@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
 /** The {@link HealthChecks} for disk space, which name the clients that fill a disk or delay a bucket. Pure. */
 public final class SpaceHealthChecks {
     /** A client is named only if it has uploaded at least the disk's size divided by this. */
-    private static final int LITTLE = 50;
+    private static final int HEAVY_SENDER_DIVISOR = 50;
 
-    private static final String SENT_MOST = ". Sent most within two weeks: ";
+    private static final String TOP_SENDERS_PREFIX = ". Sent most within two weeks: ";
 
     /** A client that has uploaded much, by name. The counts are those of {@link Sender}. */
-    public record HeavySender(String client, long bytes, long lately, boolean revoked) {}
+    public record HeavySender(String client, long bytes, long recentBytes, boolean revoked) {}
 
     private SpaceHealthChecks() {}
 
@@ -34,7 +34,7 @@ public final class SpaceHealthChecks {
      *
      * @param revoked the ids of revoked clients
      */
-    public static List<HeavySender> senders(
+    public static List<HeavySender> topSenders(
             ClusterState state, Collection<HostHealthReport> nodes, Set<String> revoked) {
         Map<String, Sender> all = new TreeMap<>();
         nodes.stream()
@@ -43,7 +43,7 @@ public final class SpaceHealthChecks {
                 .forEach(one -> all.merge(one.client(), one, SpaceHealthChecks::sum));
         return ClientBudgets.most(List.copyOf(all.values())).stream()
                 .flatMap(one ->
-                        name(state, one.client()).stream()
+                        clientName(state, one.client()).stream()
                                 .map(name ->
                                         new HeavySender(
                                                 name,
@@ -57,7 +57,7 @@ public final class SpaceHealthChecks {
         return new Sender(one.client(), one.bytes() + other.bytes(), one.lately() + other.lately());
     }
 
-    private static Optional<String> name(ClusterState state, String client) {
+    private static Optional<String> clientName(ClusterState state, String client) {
         try {
             return Optional.of(ApiViewFactory.clientName(state, UUID.fromString(client)));
         } catch (IllegalArgumentException e) {
@@ -78,35 +78,35 @@ public final class SpaceHealthChecks {
     }
 
     /** Returns a warning's suffix with the clients that uploaded at least {@code minBytes}, and advice; empty if there are none. */
-    static String whoHasSent(List<HeavySender> senders, long atLeast) {
+    static String describeTopSenders(List<HeavySender> senders, long minBytes) {
         String who =
                 senders.stream()
-                        .filter(one -> one.bytes() >= atLeast)
+                        .filter(one -> one.bytes() >= minBytes)
                         .map(one ->
                                 "client %s %s (%s within two days%s)"
                                         .formatted(
                                                 one.client(),
                                                 Sizes.of(one.bytes()),
-                                                Sizes.of(one.lately()),
+                                                Sizes.of(one.recentBytes()),
                                                 one.revoked() ? "; it was revoked" : ""))
                         .collect(Collectors.joining(", "));
         return who.isEmpty()
                 ? ""
-                : SENT_MOST
+                : TOP_SENDERS_PREFIX
                         + who
                         + ". Limit a client with a quota; revoke a compromised one (runbook \"Compromised client\")";
     }
 
     /** Removes the client names from a warning, for users who may not see all clients. */
     public static Need withoutClients(Need need) {
-        int from = need.what().indexOf(SENT_MOST);
+        int from = need.what().indexOf(TOP_SENDERS_PREFIX);
         return from < 0
                 ? need
                 : new Need(
                         need.kind(), need.subject(), need.what().substring(0, from), need.next());
     }
 
-    static Optional<Need> disk(Fact.Disk f, long nowMicros) {
+    static Optional<Need> checkDisk(Fact.Disk f, long nowMicros) {
         HostHealthReport.Disk disk = f.disk();
         // 2 GB, but at most 10% and at least 1% of the disk.
         long low =
@@ -115,7 +115,8 @@ public final class SpaceHealthChecks {
         boolean isLow = disk.freeBytes() < low + low / 5;
         boolean fills =
                 disk.fullMicros() != 0
-                        && disk.fullMicros() - nowMicros < HealthChecks.micros(HealthChecks.FULL);
+                        && disk.fullMicros() - nowMicros
+                                < HealthChecks.micros(HealthChecks.DISK_FULL_HORIZON);
         if (!isLow && !fills && !f.refuses()) {
             return Optional.empty();
         }
@@ -132,9 +133,11 @@ public final class SpaceHealthChecks {
                                         f.refuses() ? ", and has refused a backup" : "",
                                         fills
                                                 ? "; at the recent growth rate it will be full at "
-                                                        + HealthChecks.time(disk.fullMicros())
+                                                        + HealthChecks.formatTime(disk.fullMicros())
                                                 : "",
-                                        whoHasSent(f.senders(), disk.totalBytes() / LITTLE)),
+                                        describeTopSenders(
+                                                f.senders(),
+                                                disk.totalBytes() / HEAVY_SENDER_DIVISOR)),
                         "holdfast gc --dry-run"));
     }
 }

@@ -7,7 +7,7 @@ import io.holdfast.node.health.HealthChecks.Fact;
 final class StateOnDiskHealthChecks {
     private StateOnDiskHealthChecks() {}
 
-    static Need notCopied(Fact.RecordNotCopied f) {
+    static Need stateNotCopied(Fact.RecordNotCopied f) {
 
         return new Need(
                 "record-not-copied",
@@ -16,7 +16,7 @@ final class StateOnDiskHealthChecks {
                 "holdfast node show " + f.node());
     }
 
-    static Need auditNotKept(Fact.AuditNotKept f) {
+    static Need auditNotWritten(Fact.AuditNotKept f) {
         return new Need(
                 "audit-not-kept",
                 "node " + f.node(),

@@ -68,26 +68,26 @@ public final class ApiViewFactory {
      * @param withLog whether to include the log lines
      */
     public static JobView job(
-            StateQueries lookup,
+            StateQueries queries,
             JobRecord job,
-            JobProgressTracker.View heard,
+            JobProgressTracker.View tracked,
             boolean shownProtected,
             JobView.Safety safety,
             boolean withLog,
             long nowMicros) {
         String clientName =
-                lookup.client(job.client())
+                queries.client(job.client())
                         .map(c -> c.view().name())
                         .or(() -> job.row().map(CatalogRecord::clientName))
                         .orElse(job.client().toString());
         boolean backup = job.isBackup();
         boolean ended = job.state() != JobState.OPEN;
-        boolean atDr = shownProtected && !isLetGoByDr(lookup.state(), job);
+        boolean atDr = shownProtected && !isExpiredAtDrOnly(queries.state(), job);
         double seconds = ((ended ? job.endedMicros() : nowMicros) - job.openedMicros()) / 1e6;
         return new JobView(
                 job.id(),
                 job.kind(),
-                JobRunner.stateOf(job.state()),
+                JobRunner.toViewState(job.state()),
                 job.level().isEmpty() ? null : job.level(),
                 job.client(),
                 clientName,
@@ -95,11 +95,11 @@ public final class ApiViewFactory {
                 job.epoch().toString(),
                 Moment.of(job.openedMicros()),
                 ended ? Moment.of(job.endedMicros()) : null,
-                JobDrainPlanner.shown(lookup.state(), job),
+                JobDrainPlanner.displayMessage(queries.state(), job),
                 job.continues().orElse(null),
                 job.continuedBy().orElse(null),
                 job.totals().warnings(),
-                progress(job, heard, seconds),
+                progress(job, tracked, seconds),
                 !backup || !job.state().isComplete() && ended
                         ? Protection.NOT_APPLICABLE
                         : atDr ? Protection.DR_PROTECTED : Protection.UNPROTECTED,
@@ -109,28 +109,28 @@ public final class ApiViewFactory {
                 job.job().pairs().stream()
                         .map(p ->
                                 new JobView.Pair(
-                                        input(lookup, job, p),
-                                        lookup.view(JobPlanner.shown(p.output()))))
+                                        input(queries, job, p),
+                                        queries.view(JobPlanner.withoutGrant(p.output()))))
                         .toList(),
-                withLog ? heard.lines() : List.of());
+                withLog ? tracked.lines() : List.of());
     }
 
     /** Resolves a job's input. A restore reads from a site that still keeps its piece. */
-    private static IdentifierView input(StateQueries lookup, JobRecord job, Job.Pair pair) {
+    private static IdentifierView input(StateQueries queries, JobRecord job, Job.Pair pair) {
         return job.isBackup()
-                ? JobMachine.addresses(lookup, job).view(pair.input())
+                ? JobMachine.addressResolver(queries, job).view(pair.input())
                 : JobPlanner.pieceOf(job.job())
-                        .map(piece -> lookup.viewToRead(pair.input(), piece))
-                        .orElseGet(() -> lookup.view(pair.input()));
+                        .map(piece -> queries.viewForRead(pair.input(), piece))
+                        .orElseGet(() -> queries.view(pair.input()));
     }
 
     /** Whether a piece has expired at DR only (G5). It would then be lost with the local site, as if never replicated. */
-    private static boolean isLetGoByDr(ClusterState state, UUID piece) {
+    private static boolean isExpiredAtDrOnly(ClusterState state, UUID piece) {
         return state.keeper(piece).equals(Optional.of(Site.LOCAL));
     }
 
-    private static boolean isLetGoByDr(ClusterState state, JobRecord job) {
-        return job.row().filter(r -> isLetGoByDr(state, r.piece())).isPresent();
+    private static boolean isExpiredAtDrOnly(ClusterState state, JobRecord job) {
+        return job.row().filter(r -> isExpiredAtDrOnly(state, r.piece())).isPresent();
     }
 
     /**
@@ -142,22 +142,23 @@ public final class ApiViewFactory {
      * @param atRisk what exists only at this site; null when recorded
      */
     public static JobView.Safety safety(
-            StateQueries lookup,
+            StateQueries queries,
             JobRecord job,
-            boolean shown,
+            boolean shownProtected,
             boolean recorded,
-            boolean away,
+            boolean otherSiteAway,
             @Nullable RpoAtRisk atRisk) {
         boolean backup = job.isBackup();
         PolicyResource.GreenAt wanted =
-                backup ? greenAt(lookup, job.client()) : PolicyResource.GreenAt.LOCAL;
-        boolean whole = job.state().isComplete() && !lookup.state().lostPieces().contains(job.id());
-        boolean letGo = isLetGoByDr(lookup.state(), job);
+                backup ? requiredLevel(queries, job.client()) : PolicyResource.GreenAt.LOCAL;
+        boolean whole =
+                job.state().isComplete() && !queries.state().lostPieces().contains(job.id());
+        boolean expiredAtDr = isExpiredAtDrOnly(queries.state(), job);
         Optional<PolicyResource.GreenAt> reached =
                 !whole
                         ? Optional.empty()
                         : Optional.of(
-                                shown && !letGo
+                                shownProtected && !expiredAtDr
                                         ? PolicyResource.GreenAt.DR_DATA
                                         : recorded
                                                 ? PolicyResource.GreenAt.DR_LOG
@@ -170,19 +171,19 @@ public final class ApiViewFactory {
                 reached.map(PolicyResource.GreenAt::word).orElse("none"),
                 there
                         && (!backup || job.row().filter(JobRecord::isWhole).isPresent())
-                        && !BackupFactsReader.hasWarning(lookup.state(), job),
-                whole && !there && !job.isExpired() && !letGo ? wanted.word() : null,
-                away);
+                        && !BackupFactsReader.hasWarning(queries.state(), job),
+                whole && !there && !job.isExpired() && !expiredAtDr ? wanted.word() : null,
+                otherSiteAway);
     }
 
     /** Returns the level that a client's backups must reach: the highest if its policy is unknown, and LOCAL with one site. */
-    public static PolicyResource.GreenAt greenAt(StateQueries lookup, UUID client) {
-        if (lookup.state().hasOneSite()) {
+    public static PolicyResource.GreenAt requiredLevel(StateQueries queries, UUID client) {
+        if (queries.state().hasOneSite()) {
             return PolicyResource.GreenAt.LOCAL;
         }
         try {
-            return lookup.client(client)
-                    .map(c -> lookup.policy(c).greenAt())
+            return queries.client(client)
+                    .map(c -> queries.policy(c).greenAt())
                     .orElse(PolicyResource.GreenAt.DR_DATA);
         } catch (ApiException e) {
             LOG.debug("Client {} has no policy: {}", client, e.getMessage());
@@ -200,10 +201,10 @@ public final class ApiViewFactory {
     }
 
     private static JobView.Progress progress(
-            JobRecord job, JobProgressTracker.View heard, double seconds) {
-        Progress now = heard.progress();
+            JobRecord job, JobProgressTracker.View tracked, double seconds) {
+        Progress now = tracked.progress();
         JobTotals totals = job.totals();
-        Outcome outcome = heard.outcome();
+        Outcome outcome = tracked.outcome();
         boolean ended = job.state() != JobState.OPEN;
         long source = ended ? totals.sourceBytes() : 0;
         long stored = ended ? totals.bytesStored() : now.getBytesStored();
@@ -225,21 +226,22 @@ public final class ApiViewFactory {
     }
 
     public static PieceView piece(
-            StateQueries lookup, CatalogRow row, @Nullable JobRecord job, boolean shown) {
+            StateQueries queries, CatalogRow row, @Nullable JobRecord job, boolean shownProtected) {
         CatalogRecord record = row.record();
-        Optional<ExpiredPiece> expiry = lookup.state().expiry(record.piece());
-        Optional<PendingExpiry> ending = lookup.state().ending(record.piece());
+        Optional<ExpiredPiece> expiry = queries.state().expiry(record.piece());
+        Optional<PendingExpiry> ending = queries.state().ending(record.piece());
         long expires = ending.map(PendingExpiry::dueMicros).orElse(record.expiryMicros());
         // The row's expiry reflects the policy at backup time, which may have changed.
         boolean isOpen =
                 expires == Long.MAX_VALUE
                         || ending.isEmpty()
-                                && lookup.ruledMicros(record.client()) > record.backupTimeMicros();
-        boolean atDr = shown && !isLetGoByDr(lookup.state(), record.piece());
-        BackupFacts facts = BackupFactsReader.of(lookup.state(), record);
+                                && queries.retentionChangedMicros(record.client())
+                                        > record.backupTimeMicros();
+        boolean atDr = shownProtected && !isExpiredAtDrOnly(queries.state(), record.piece());
+        BackupFacts facts = BackupFactsReader.of(queries.state(), record);
         Map<String, String> optional = new TreeMap<>(facts.fields());
         optional.put(BackupLabel.FIELD, facts.label().word());
-        String clientName = ClientNames.of(lookup.state(), record);
+        String clientName = ClientNames.currentName(queries.state(), record);
         if (!clientName.equals(record.clientName())) {
             optional.put("formerClientName", record.clientName());
         }
@@ -250,10 +252,10 @@ public final class ApiViewFactory {
                 record.dataPiece(),
                 record.type(),
                 record.owner(),
-                lookup.viewToRead(Identifier.parse(record.location()), record.piece()),
+                queries.viewForRead(Identifier.parse(record.location()), record.piece()),
                 Moment.of(record.backupTimeMicros()),
                 isOpen ? null : Moment.of(expires),
-                isOpen && !lookup.keeping(record.client()).somewhereForever(),
+                isOpen && !queries.retentionOf(record.client()).isForeverAtAnySite(),
                 record.sizeBytes(),
                 record.originCatalog(),
                 atDr ? Protection.DR_PROTECTED : Protection.UNPROTECTED,
@@ -267,10 +269,10 @@ public final class ApiViewFactory {
     }
 
     /** The clients that would be, or are, suspended while a site is active. */
-    public static List<SuspendedView> suspended(StateQueries lookup, Site active) {
+    public static List<SuspendedView> suspendedClients(StateQueries queries, Site active) {
         List<SuspendedView> result = new ArrayList<>();
-        for (StateQueries.Client client : lookup.clients()) {
-            lookup.unbacked(client, active)
+        for (StateQueries.Client client : queries.clients()) {
+            queries.noBackupReason(client, active)
                     .ifPresent(why ->
                             result.add(new SuspendedView(client.id(), client.view().name(), why)));
         }
@@ -278,63 +280,64 @@ public final class ApiViewFactory {
     }
 
     /** Returns the names of the clients that are backed up while a site is active. */
-    public static List<String> goOn(StateQueries lookup, Site active) {
-        return lookup.clients().stream()
-                .filter(c -> lookup.unbacked(c, active).isEmpty())
+    public static List<String> backedUpClients(StateQueries queries, Site active) {
+        return queries.clients().stream()
+                .filter(c -> queries.noBackupReason(c, active).isEmpty())
                 .map(c -> c.view().name())
                 .toList();
     }
 
     /** Every distinct identifier in use, logical and as it is dialled now. */
-    public static List<IdentifierView> rewritten(StateQueries lookup) {
-        return inUse(lookup).stream().map(lookup::view).toList();
+    public static List<IdentifierView> resolvedIdentifiers(StateQueries queries) {
+        return identifiersInUse(queries).stream().map(queries::view).toList();
     }
 
     /** The identifiers in use, catalogs' among them, that cannot be dialled while a site is active. */
-    public static List<IdentifierView> unmapped(StateQueries lookup, Site active) {
-        return unmapped(lookup, active, _ -> true);
+    public static List<IdentifierView> unmappedIdentifiers(StateQueries queries, Site active) {
+        return unmappedIdentifiers(queries, active, _ -> true);
     }
 
     /** Like {@link #unmappedIdentifiers(StateQueries, Site)}, but checks only the sources of clients that match the filter. */
-    public static List<IdentifierView> unmapped(
-            StateQueries lookup, Site active, Predicate<StateQueries.Client> read) {
+    public static List<IdentifierView> unmappedIdentifiers(
+            StateQueries queries, Site active, Predicate<StateQueries.Client> clientFilter) {
         Set<String> all = new LinkedHashSet<>();
         // Clients with the same group and catalog have the same output addresses, so check only
         // one.
         Map<List<?>, Boolean> refused = new HashMap<>();
-        for (StateQueries.Client client : lookup.clients()) {
-            if (read.test(client) && lookup.at(client.view().address(), active).isEmpty()) {
+        for (StateQueries.Client client : queries.clients()) {
+            if (clientFilter.test(client)
+                    && queries.addressAt(client.view().address(), active).isEmpty()) {
                 all.add(source(client));
             }
             if (refused.computeIfAbsent(
                     List.of(client.view().group(), client.view().catalog()),
                     _ ->
-                            output(lookup, client)
+                            output(queries, client)
                                     .map(Identifier::parse)
                                     .filter(output ->
-                                            lookup.view(output, active).physical() == null)
+                                            queries.view(output, active).physical() == null)
                                     .isPresent())) {
-                output(lookup, client).ifPresent(all::add);
+                output(queries, client).ifPresent(all::add);
             }
         }
-        lookup.catalogs()
+        queries.catalogs()
                 .forEach(c ->
                         all.add(new Identifier(c.address(), "READ", List.of(), "").toString()));
         return all.stream()
-                .map(logical -> lookup.view(Identifier.parse(logical), active))
+                .map(logical -> queries.view(Identifier.parse(logical), active))
                 .filter(view -> view.physical() == null)
                 .toList();
     }
 
-    private static Set<String> inUse(StateQueries lookup) {
+    private static Set<String> identifiersInUse(StateQueries queries) {
         Set<String> seen = new LinkedHashSet<>();
-        lookup.clients().forEach(c -> seen.addAll(identifiers(lookup, c)));
+        queries.clients().forEach(c -> seen.addAll(identifiers(queries, c)));
         return seen;
     }
 
     /** The logical identifiers of a client's backups: its source, and where its pieces go. */
-    public static List<String> identifiers(StateQueries lookup, StateQueries.Client client) {
-        return Stream.concat(Stream.of(source(client)), output(lookup, client).stream()).toList();
+    public static List<String> identifiers(StateQueries queries, StateQueries.Client client) {
+        return Stream.concat(Stream.of(source(client)), output(queries, client).stream()).toList();
     }
 
     private static String source(StateQueries.Client client) {
@@ -342,10 +345,10 @@ public final class ApiViewFactory {
                 .toString();
     }
 
-    private static Optional<String> output(StateQueries lookup, StateQueries.Client client) {
+    private static Optional<String> output(StateQueries queries, StateQueries.Client client) {
         try {
             return Optional.of(
-                    JobPlanner.backup(lookup, client, "/", new UUID(0, 0), new UUID(0, 0))
+                    JobPlanner.backup(queries, client, "/", new UUID(0, 0), new UUID(0, 0))
                             .pairs()
                             .getFirst()
                             .output()
@@ -358,10 +361,11 @@ public final class ApiViewFactory {
     }
 
     /** Returns the loss ledger that a failover would produce now. */
-    public static LossLedgerView ledgerAhead(ClusterState state, Optional<Long> lastContactMicros) {
+    public static LossLedgerView previewLossLedger(
+            ClusterState state, Optional<Long> lastContactMicros) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         state.atRisk().forEach(job -> entries.add(lossEntry(state, job, job.state(), false)));
-        entries.addAll(keptBy(state, state.epoch().site(), Long.MAX_VALUE, false));
+        entries.addAll(entriesKeptOnlyBy(state, state.epoch().site(), Long.MAX_VALUE, false));
         return new LossLedgerView(
                 null, lastContactMicros.map(Moment::of).orElse(null), false, entries);
     }
@@ -370,7 +374,7 @@ public final class ApiViewFactory {
      * Returns entries for the pieces that only the lost site keeps, because they had expired at the other by {@code
      * untilMicros}.
      */
-    private static List<LossLedgerView.Entry> keptBy(
+    private static List<LossLedgerView.Entry> entriesKeptOnlyBy(
             ClusterState state, Site lost, long untilMicros, boolean complete) {
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         for (ExpiredPiece expiry : state.expiries()) {
@@ -411,7 +415,8 @@ public final class ApiViewFactory {
         boolean complete =
                 forced.isPresent()
                         && (!epochs.getLast().equals(forced.get())
-                                || ReturnedSiteViews.isComplete(state, forced.get().change()));
+                                || ReturnedSiteViews.isHandoverComplete(
+                                        state, forced.get().change()));
         List<LossLedgerView.Entry> entries = new ArrayList<>();
         Set<UUID> listed = new LinkedHashSet<>();
         for (PossiblyLostJob entry : state.lossLedger()) {
@@ -420,18 +425,20 @@ public final class ApiViewFactory {
                     .ifPresent(job -> entries.add(lossEntry(state, job, entry.atFork(), complete)));
         }
         forced
-                .map(e -> keptBy(state, e.change().epoch().site().peer(), e.timeMicros(), complete))
+                .map(e ->
+                        entriesKeptOnlyBy(
+                                state, e.change().epoch().site().peer(), e.timeMicros(), complete))
                 .orElse(List.of())
                 .stream()
                 .filter(e -> listed.add(e.job()))
                 .forEach(entries::add);
-        forced.map(e -> broughtBack(state, epochs, e)).orElse(List.of()).stream()
+        forced.map(e -> recoveredJobs(state, epochs, e)).orElse(List.of()).stream()
                 .filter(j -> listed.add(j.id()))
-                .forEach(job -> entries.add(unseen(state, job)));
+                .forEach(job -> entries.add(unseenEntry(state, job)));
         forced.flatMap(e -> ReturnedSiteViews.report(state, e.change())).stream()
                 .flatMap(r -> r.jobs().stream())
                 .filter(j -> j.isBackup() && listed.add(j.job()))
-                .forEach(job -> entries.add(unseen(state, job)));
+                .forEach(job -> entries.add(unseenEntry(state, job)));
         entries.sort(Comparator.comparingLong(e -> e.started().micros()));
         return new LossLedgerView(
                 forced.map(e -> e.change().epoch().toString()).orElse(null),
@@ -451,7 +458,7 @@ public final class ApiViewFactory {
     }
 
     /** Returns the jobs recovered from the site that this failover replaced. Jobs of older epochs belong to an earlier loss. */
-    private static List<JobRecord> broughtBack(
+    private static List<JobRecord> recoveredJobs(
             ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
         return state.jobs().stream()
@@ -476,7 +483,7 @@ public final class ApiViewFactory {
         return new LossLedgerView.Entry(
                 job.id(),
                 job.client(),
-                name(state, job),
+                clientNameOf(state, job),
                 JobPlanner.pieceOf(job.job()).orElse(null),
                 open ? "OPEN" : "UNPROTECTED",
                 Moment.of(job.openedMicros()),
@@ -488,11 +495,11 @@ public final class ApiViewFactory {
                         : "was acknowledged at the lost site and may be incomplete here");
     }
 
-    private static LossLedgerView.Entry unseen(ClusterState state, JobRecord job) {
+    private static LossLedgerView.Entry unseenEntry(ClusterState state, JobRecord job) {
         return new LossLedgerView.Entry(
                 job.id(),
                 job.client(),
-                name(state, job),
+                clientNameOf(state, job),
                 JobPlanner.pieceOf(job.job()).orElse(null),
                 "UNSEEN",
                 Moment.of(job.openedMicros()),
@@ -503,7 +510,7 @@ public final class ApiViewFactory {
     }
 
     /** Builds the ledger entry of a job that appears only in the returned site's report. */
-    private static LossLedgerView.Entry unseen(ClusterState state, DivergentJob job) {
+    private static LossLedgerView.Entry unseenEntry(ClusterState state, DivergentJob job) {
         return new LossLedgerView.Entry(
                 job.job(),
                 job.client(),
@@ -527,13 +534,13 @@ public final class ApiViewFactory {
                 });
     }
 
-    private static String name(ClusterState state, JobRecord job) {
+    private static String clientNameOf(ClusterState state, JobRecord job) {
         return clientName(state, job.client());
     }
 
     /** A client's name; its id when it is gone. */
     public static String clientName(ClusterState state, UUID client) {
-        return StateQueries.in(state)
+        return StateQueries.of(state)
                 .client(client)
                 .map(c -> c.view().name())
                 .orElse(client.toString());

@@ -12,7 +12,7 @@ public final class ReturnedSiteViews {
     private ReturnedSiteViews() {}
 
     /** The newest forced change of the active site. */
-    public static Optional<StateCommand.EpochChange> forced(ClusterState state) {
+    public static Optional<StateCommand.EpochChange> lastForcedFailover(ClusterState state) {
         return state.epochs().stream()
                 .map(EpochRecord::change)
                 .filter(c -> c.kind().losesASite())
@@ -31,7 +31,7 @@ public final class ReturnedSiteViews {
      * Whether a majority of the lost site's members have handed over their changes, so that no acknowledged write can be
      * missing.
      */
-    public static boolean isComplete(ClusterState state, StateCommand.EpochChange forced) {
+    public static boolean isHandoverComplete(ClusterState state, StateCommand.EpochChange forced) {
         if (forced.parentLineage().equals(Optional.of(forced.lineage()))) {
             return true; // in one lineage (P3) nothing that was acknowledged can be missing
         }
@@ -40,7 +40,7 @@ public final class ReturnedSiteViews {
     }
 
     /** Refuses a switchover while a report waits for its signature. */
-    public static void requireSigned(ClusterState state, String role) {
+    public static void requireReportsSigned(ClusterState state, String role) {
         state.reports().stream()
                 .filter(DivergenceReport::isOpen)
                 .findFirst()

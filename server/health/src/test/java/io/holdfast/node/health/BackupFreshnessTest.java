@@ -31,7 +31,7 @@ class BackupFreshnessTest {
     }
 
     private static List<String> kinds(TestCluster of, Instant now) {
-        return HealthChecks.of(BackupFreshness.facts(of.lookup(), now), 0).stream()
+        return HealthChecks.evaluate(BackupFreshness.facts(of.lookup(), now), 0).stream()
                 .map(n -> n.kind() + " of " + n.subject())
                 .toList();
     }
@@ -42,7 +42,7 @@ class BackupFreshnessTest {
         cluster.complete(cluster.backup(TestCluster.NONCRIT, 2));
         assertThat(kinds(DUE.minusSeconds(1))).isEmpty();
         assertThat(kinds(DUE.plusSeconds(60))).as("it may just begin").isEmpty();
-        assertThat(kinds(DUE.plus(HealthChecks.LATE)))
+        assertThat(kinds(DUE.plus(HealthChecks.BACKUP_START_GRACE)))
                 .containsExactly("missed-backup of client crit", "missed-backup of client noncrit");
     }
 
@@ -60,7 +60,7 @@ class BackupFreshnessTest {
                 "no agent answers");
         cluster.end(cluster.job(like.id()), JobState.CANCELLED, "");
         assertThat(
-                        HealthChecks.of(
+                        HealthChecks.evaluate(
                                 BackupFreshness.facts(
                                         cluster.lookup(), DUE.plus(1, ChronoUnit.HOURS)),
                                 0))
@@ -131,7 +131,7 @@ class BackupFreshnessTest {
         assertThat(kinds(DUE.plus(1, ChronoUnit.HOURS))).isEmpty();
         assertThat(kinds(DUE.plus(25, ChronoUnit.HOURS)))
                 .containsExactly("missed-backup of client new");
-        assertThat(BackupFreshness.ages(cluster.lookup(), DUE.plusSeconds(100)))
+        assertThat(BackupFreshness.backupAgeSeconds(cluster.lookup(), DUE.plusSeconds(100)))
                 .containsEntry("new", 40.0);
     }
 
@@ -140,7 +140,7 @@ class BackupFreshnessTest {
         var good = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
         cluster.end(cluster.backup(TestCluster.CRIT, 2), JobState.FAILED, "");
         Instant began = Instant.EPOCH.plus(good.openedMicros(), ChronoUnit.MICROS);
-        assertThat(BackupFreshness.ages(cluster.lookup(), began.plusSeconds(3_600)))
+        assertThat(BackupFreshness.backupAgeSeconds(cluster.lookup(), began.plusSeconds(3_600)))
                 .containsEntry("crit", 3_600.0);
     }
 
@@ -185,7 +185,7 @@ class BackupFreshnessTest {
         cluster.apply(cluster.revocation(TestCluster.NONCRIT));
 
         assertThat(
-                        HealthChecks.of(
+                        HealthChecks.evaluate(
                                 BackupFreshness.facts(
                                         cluster.lookup(), DUE.plus(Duration.ofDays(8))),
                                 0))

@@ -35,7 +35,7 @@ class HealthChecksTest {
     }
 
     private static List<Need> needs(Fact... facts) {
-        return HealthChecks.of(Arrays.asList(facts), NOW.getEpochSecond() * 1_000_000);
+        return HealthChecks.evaluate(Arrays.asList(facts), NOW.getEpochSecond() * 1_000_000);
     }
 
     private static Need need(Fact fact) {
@@ -86,7 +86,7 @@ class HealthChecksTest {
                         new ClientBudgets.Sender("no id", 1, 1));
         HostHealthReport dr = node(false);
         List<SpaceHealthChecks.HeavySender> senders =
-                SpaceHealthChecks.senders(
+                SpaceHealthChecks.topSenders(
                         TestCluster.create().state(), List.of(dr, local), Set.of(thief));
         String named =
                 "client noncrit 600.0 kB (500.0 kB within two days; it was revoked). Limit a client";
@@ -479,9 +479,11 @@ class HealthChecksTest {
     void aBackupThatDoesNotArriveIsToldWhileReplicationIsInSync() {
         List<HealthChecks.Fact> facts =
                 List.of(new HealthChecks.Fact.NotShipped(21, 0, "db1", true));
-        assertThat(HealthChecks.of(facts, 60_000_000)).isEmpty();
+        assertThat(HealthChecks.evaluate(facts, 60_000_000)).isEmpty();
         assertThat(
-                        HealthChecks.of(facts, HealthChecks.micros(HealthChecks.SHIPPED))
+                        HealthChecks.evaluate(
+                                        facts,
+                                        HealthChecks.micros(HealthChecks.MAX_REPLICATION_LAG))
                                 .getFirst()
                                 .what())
                 .contains("21 backups have not reached the other site", "of client db1");
@@ -489,8 +491,9 @@ class HealthChecksTest {
 
     private static String notShipped(TestCluster cluster) {
         Fact fact = Fact.NotShipped.of(cluster.state()).orElseThrow();
-        return HealthChecks.of(
-                        List.of(fact), cluster.now() + HealthChecks.micros(HealthChecks.SHIPPED))
+        return HealthChecks.evaluate(
+                        List.of(fact),
+                        cluster.now() + HealthChecks.micros(HealthChecks.MAX_REPLICATION_LAG))
                 .getFirst()
                 .what();
     }
@@ -532,7 +535,7 @@ class HealthChecksTest {
                                         Moment.of(1),
                                         List.of()))
                         .toList();
-        assertThat(HealthChecks.of(MethodHealthChecks.facts(failures).toList(), 1))
+        assertThat(HealthChecks.evaluate(MethodHealthChecks.facts(failures).toList(), 1))
                 .containsExactly(
                         new Need(
                                 "not-pushed",

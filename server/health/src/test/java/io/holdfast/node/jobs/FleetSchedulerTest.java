@@ -85,7 +85,8 @@ class FleetSchedulerTest {
         UUID job = backup.operation();
         begun.add(
                 cluster.open(
-                        JobPlanner.backup(cluster.lookup(), client, job, JobPlanner.pieceFor(job)),
+                        JobPlanner.backup(
+                                cluster.lookup(), client, job, JobPlanner.pieceIdFor(job)),
                         "backup",
                         client.id(),
                         backup.level()));
@@ -94,7 +95,7 @@ class FleetSchedulerTest {
     private void run(Duration time, boolean jobsEnd) {
         for (Instant end = now.plus(time); now.isBefore(end); ) {
             now = now.plusSeconds(10);
-            scheduler.round();
+            scheduler.runOnce();
             if (jobsEnd) {
                 cluster.state()
                         .openJobs()
@@ -211,7 +212,7 @@ class FleetSchedulerTest {
     @Test
     void afterAFailoverCriticalClientsGoFirstAndNobodyIsLeftOut() {
         run(Duration.ofMinutes(10), false);
-        assertThat(begun).hasSize(StorageCapacity.UNKNOWN.scheduled());
+        assertThat(begun).hasSize(StorageCapacity.UNKNOWN.maxScheduledBackups());
         assertThat(late()).as("who waits behind others is not missed").isEmpty();
         JobRecord safe = cluster.markProtected(cluster.complete(begun.get(5)));
         cluster.complete(begun.get(6)); // its piece has not reached DR
@@ -220,7 +221,7 @@ class FleetSchedulerTest {
         cluster = cluster.failover(new Epoch(2, Site.DR));
         scheduler = leader();
         run(Duration.ofMinutes(1), false);
-        assertThat(begun).as("no stampede").hasSize(StorageCapacity.UNKNOWN.scheduled());
+        assertThat(begun).as("no stampede").hasSize(StorageCapacity.UNKNOWN.maxScheduledBackups());
         assertThat(begun.subList(0, 4)).allMatch(this::isCritical);
         run(Duration.ofMinutes(2), true);
         scheduler = leader();
@@ -282,7 +283,7 @@ class FleetSchedulerTest {
         leader.isReading = false;
         run(Duration.ofSeconds(10), false);
         now = now.plusSeconds(1);
-        scheduler.round();
+        scheduler.runOnce();
         assertThat(waits()).containsExactly("start 8");
 
         run(Duration.ofSeconds(20), false);
@@ -299,7 +300,7 @@ class FleetSchedulerTest {
     }
 
     private List<String> waits() {
-        return WaitReason.count(scheduler.waits()).stream()
+        return WaitReason.count(scheduler.waitReasons()).stream()
                 .map(some -> some.kind() + " " + some.jobs())
                 .toList();
     }
@@ -416,7 +417,7 @@ class FleetSchedulerTest {
     void whoFeignsAMoveGetsNoneOfThePlacesThatAreLeftToRestores() {
         plan(Map.of("cron", "0,1,2,3,4 22 * * *"));
         UUID thief = cluster.lookup().client("c9").id();
-        for (int start = 0; start < JobSlots.PER_CLIENT; start++) {
+        for (int start = 0; start < JobSlots.MAX_JOBS_PER_CLIENT; start++) {
             runBeside(thief, Duration.ofSeconds(start == 0 ? 50 : 60));
             for (JobRecord job : cluster.state().openJobs()) {
                 if (job.continues().isEmpty()) {
@@ -434,7 +435,8 @@ class FleetSchedulerTest {
 
         run(Duration.ofSeconds(30), false);
 
-        assertThat(cluster.state().openJobs()).hasSize(StorageCapacity.UNKNOWN.scheduled());
+        assertThat(cluster.state().openJobs())
+                .hasSize(StorageCapacity.UNKNOWN.maxScheduledBackups());
         assertThat(cluster.state().openJobs()).filteredOn(j -> j.client().equals(thief)).hasSize(1);
     }
 }

@@ -122,7 +122,7 @@ class GroupRestorerTest {
         fleet.cluster = dr.get();
         fleet.commands = () -> true;
         assertThat(fleet.writes.get())
-                .isBetween(1_900, 2_000 + GroupRestorer.AT_ONCE)
+                .isBetween(1_900, 2_000 + GroupRestorer.MAX_CONCURRENT_DEVICES)
                 .isGreaterThan(fleet.view(job).counts().getOrDefault(RESTORED, 0));
         fleet.now = fleet.now.plus(Duration.ofHours(5));
 
@@ -349,7 +349,7 @@ class GroupRestorerTest {
 
     private List<Need> needs(Duration later) {
         long now = fleet.now.plus(later).toEpochMilli() * 1000;
-        return HealthChecks.of(GroupRestoreHealthChecks.facts(fleet.state(), now), now);
+        return HealthChecks.evaluate(GroupRestoreHealthChecks.facts(fleet.state(), now), now);
     }
 
     @Test
@@ -380,17 +380,17 @@ class GroupRestorerTest {
     void theRecordKeepsFewJobs() {
         fleet.house(NORTH);
         UUID real = run(false).id();
-        for (int i = 0; i < GroupRestorer.KEPT + 3; i++) {
+        for (int i = 0; i < GroupRestorer.MAX_ENDED_JOBS + 3; i++) {
             run(true);
         }
         assertThat(GroupRestoreRecord.all(fleet.state()))
-                .hasSize(GroupRestorer.KEPT + 1)
+                .hasSize(GroupRestorer.MAX_ENDED_JOBS + 1)
                 .extracting(GroupRestoreRecord::id)
                 .endsWith(real);
         assertThat(fleet.state().resources(Resource.Type.GROUP_RESTORE))
-                .hasSize(2 * (GroupRestorer.KEPT + 1));
+                .hasSize(2 * (GroupRestorer.MAX_ENDED_JOBS + 1));
 
-        for (int i = 0; i < GroupRestorePlanner.MOST_OPEN; i++) {
+        for (int i = 0; i < GroupRestorePlanner.MAX_OPEN_JOBS; i++) {
             fleet.prepare(fleet.plan(true));
         }
         assertThatThrownBy(() -> fleet.prepare(fleet.plan(true)))

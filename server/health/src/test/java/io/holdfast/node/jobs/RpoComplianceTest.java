@@ -56,7 +56,7 @@ class RpoComplianceTest {
 
     private RpoCompliance point() {
         return Objects.requireNonNull(
-                RpoCompliance.all(cluster.lookup(), cluster.now()).get(TestCluster.CRIT));
+                RpoCompliance.byClient(cluster.lookup(), cluster.now()).get(TestCluster.CRIT));
     }
 
     private Instant now() {
@@ -71,16 +71,16 @@ class RpoComplianceTest {
 
     @Test
     void withoutAnRpoThereIsNoResult() {
-        assertThat(RpoCompliance.all(TestCluster.create().lookup(), cluster.now())).isEmpty();
+        assertThat(RpoCompliance.byClient(TestCluster.create().lookup(), cluster.now())).isEmpty();
     }
 
     @Test
     void theNextBackupBeginsInTimeForWhatTheyTake() {
         cluster.complete(backup(1, Duration.ofMinutes(40)));
         RpoCompliance point = point();
-        assertThat(point.takes()).isCloseTo(Duration.ofMinutes(40), Duration.ofSeconds(2));
-        Duration after = Duration.of(point.dueMicros() - point.sinceMicros(), ChronoUnit.MICROS);
-        assertThat(after.plus(point.takes())).isBetween(Duration.ofHours(1), TARGET);
+        assertThat(point.backupDuration()).isCloseTo(Duration.ofMinutes(40), Duration.ofSeconds(2));
+        Duration after = Duration.of(point.dueMicros() - point.lastGoodMicros(), ChronoUnit.MICROS);
+        assertThat(after.plus(point.backupDuration())).isBetween(Duration.ofHours(1), TARGET);
         assertThat(point.isTooSlow()).isFalse();
     }
 
@@ -89,15 +89,15 @@ class RpoComplianceTest {
     void aBackupOfTheFutureStandsForNone() {
         cluster.complete(backup(1, Duration.ofMinutes(1)));
         long now = cluster.now();
-        long since = point().sinceMicros();
+        long since = point().lastGoodMicros();
         cluster.pass(Duration.ofDays(40));
         cluster.complete(backup(2, Duration.ofMinutes(1)));
         RpoCompliance point =
                 Objects.requireNonNull(
-                        RpoCompliance.all(cluster.lookup(), now).get(TestCluster.CRIT));
-        assertThat(point.sinceMicros()).isEqualTo(since);
+                        RpoCompliance.byClient(cluster.lookup(), now).get(TestCluster.CRIT));
+        assertThat(point.lastGoodMicros()).isEqualTo(since);
         Instant then = Instant.EPOCH.plus(now, ChronoUnit.MICROS);
-        assertThat(HealthChecks.of(BackupFreshness.facts(cluster.lookup(), then), now))
+        assertThat(HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), then), now))
                 .extracting(Need::kind)
                 .contains("future-backup");
         assertThat(BackupFreshness.clients(cluster.lookup(), then).getFirst().lastBackup())
@@ -107,11 +107,12 @@ class RpoComplianceTest {
     @Test
     void aPageLearnsOfAMissedTargetWithinHalfAMinuteAndACommandAtOnce() {
         cluster.complete(backup(1, Duration.ofMinutes(1)));
-        Instant missed = Instant.EPOCH.plus(point().sinceMicros(), ChronoUnit.MICROS).plus(TARGET);
+        Instant missed =
+                Instant.EPOCH.plus(point().lastGoodMicros(), ChronoUnit.MICROS).plus(TARGET);
         String name = cluster.lookup().client(TestCluster.CRIT).orElseThrow().view().name();
         Predicate<Instant> command =
                 at ->
-                        BackupFreshnessCache.of(cluster.lookup(), at).stream()
+                        BackupFreshnessCache.facts(cluster.lookup(), at).stream()
                                 .anyMatch(fact ->
                                         fact instanceof HealthChecks.Fact.Rpo rpo
                                                 && rpo.client().equals(name));
@@ -161,7 +162,9 @@ class RpoComplianceTest {
     void whatCannotBeHeldIsSaidWithTheReason() {
         cluster.complete(backup(1, Duration.ofHours(4)));
         assertThat(point().isTooSlow()).isTrue();
-        assertThat(HealthChecks.of(BackupFreshness.facts(cluster.lookup(), now()), cluster.now()))
+        assertThat(
+                        HealthChecks.evaluate(
+                                BackupFreshness.facts(cluster.lookup(), now()), cluster.now()))
                 .filteredOn(need -> need.kind().equals("rpo"))
                 .extracting(Need::what)
                 .anyMatch(text -> text.contains("allows 3h. Its backups take 4 h"));
@@ -181,7 +184,7 @@ class RpoComplianceTest {
             Instant end = now().plus(Duration.ofDays(2));
             boolean first = true;
             while (now().isBefore(end)) {
-                scheduler.round();
+                scheduler.runOnce();
                 List<Requests.Backup> begun = List.copyOf(fired);
                 fired.clear();
                 for (Requests.Backup backup : begun) {
@@ -193,7 +196,7 @@ class RpoComplianceTest {
                                             played.lookup().client(client).orElseThrow(),
                                             "/data",
                                             Objects.requireNonNull(backup.operation()),
-                                            JobPlanner.pieceFor(backup.operation())),
+                                            JobPlanner.pieceIdFor(backup.operation())),
                                     "backup",
                                     client,
                                     backup.level());
@@ -217,12 +220,12 @@ class RpoComplianceTest {
         AtomicReference<Instant> clock = new AtomicReference<>(now().plus(Duration.ofDays(40)));
         FakeLeader leader = new FakeLeader(_ -> {});
         JobScheduler scheduler = leader.scheduler(cluster::state, clock::get);
-        scheduler.round();
+        scheduler.runOnce();
         Deque<Requests.Backup> fired = new ArrayDeque<>();
         leader.start = fired::add;
         cluster.pass(TARGET);
         clock.set(now());
-        scheduler.round();
+        scheduler.runOnce();
         assertThat(fired).isNotEmpty();
     }
 

@@ -35,7 +35,7 @@ class RtoComplianceTest {
         StateQueries lookup = cluster.lookup();
         Job job =
                 JobPlanner.backup(
-                        lookup, lookup.client("crit"), "/data", id, JobPlanner.pieceFor(id));
+                        lookup, lookup.client("crit"), "/data", id, JobPlanner.pieceIdFor(id));
         return cluster.complete(cluster.open(job, "backup", TestCluster.CRIT, "full"));
     }
 
@@ -71,11 +71,12 @@ class RtoComplianceTest {
     }
 
     private RtoCompliance time() {
-        return Objects.requireNonNull(RtoCompliance.all(cluster.lookup()).get(TestCluster.CRIT));
+        return Objects.requireNonNull(
+                RtoCompliance.byClient(cluster.lookup()).get(TestCluster.CRIT));
     }
 
     private Duration takes() {
-        return time().measured().orElseThrow().takes();
+        return time().measured().orElseThrow().duration();
     }
 
     private Instant now() {
@@ -92,7 +93,7 @@ class RtoComplianceTest {
     }
 
     private List<Need> needs() {
-        return HealthChecks.of(BackupFreshness.facts(cluster.lookup(), now()), cluster.now())
+        return HealthChecks.evaluate(BackupFreshness.facts(cluster.lookup(), now()), cluster.now())
                 .stream()
                 .filter(n -> n.kind().equals("rto"))
                 .toList();
@@ -100,7 +101,7 @@ class RtoComplianceTest {
 
     @Test
     void withoutAnRtoThereIsNoResult() {
-        assertThat(RtoCompliance.all(TestCluster.create().lookup())).isEmpty();
+        assertThat(RtoCompliance.byClient(TestCluster.create().lookup())).isEmpty();
     }
 
     @Test

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 /** Forecasts when a store will be full. Pure. */
 final class CapacityForecaster {
     /** Whole weeks, so that each weekday has the same weight. */
-    private static final int DAYS = 28;
+    private static final int WINDOW_DAYS = 28;
 
-    private static final int FARTHEST_DAYS = 3650;
-    private static final DateTimeFormatter DATE =
+    private static final int MAX_FORECAST_DAYS = 3650;
+    private static final DateTimeFormatter DATE_FORMAT =
             DateTimeFormatter.ofPattern("d MMMM uuuu", Locale.ENGLISH).withZone(ZoneOffset.UTC);
 
     private CapacityForecaster() {}
 
     /** Returns the first epoch day that the forecast uses. */
     static long firstDay(Instant now) {
-        return BackupHistoryStore.day(now.toEpochMilli() * 1000) - DAYS;
+        return BackupHistoryStore.day(now.toEpochMilli() * 1000) - WINDOW_DAYS;
     }
 
     /** @param fills the daily usage of all stores since {@link #firstDay}, oldest first */
@@ -55,7 +55,7 @@ final class CapacityForecaster {
         }
         String pace = ", at " + Sizes.of(perDay) + " a day as" + lately;
         double left = (double) store.freeBytes() / perDay;
-        if (left > FARTHEST_DAYS) {
+        if (left > MAX_FORECAST_DAYS) {
             return of(store, perDay, null, "Not full within ten years" + pace);
         }
         Instant full = now.plusSeconds(Math.round(left * 86_400));
@@ -63,7 +63,7 @@ final class CapacityForecaster {
                 store,
                 perDay,
                 Moment.of(full.toEpochMilli() * 1000),
-                "Full about " + DATE.format(full) + pace);
+                "Full about " + DATE_FORMAT.format(full) + pace);
     }
 
     static StoreForecast unknown(StatusView.Store store, String why) {

@@ -15,21 +15,21 @@ import java.util.stream.IntStream;
 
 /** Sums the daily backup outcomes of some clients. Uses one character per client and day. Not thread-safe. */
 final class DailyOutcomeTotals {
-    private static final int WEEK = 7;
+    private static final int DAYS_PER_WEEK = 7;
 
     private final long today;
     private final Outcomes[] days;
-    private final Map<String, Line> lines = new HashMap<>();
+    private final Map<String, Line> totalsByClient = new HashMap<>();
 
     /** The sums of one client. */
     static final class Line {
-        final char[] strip;
+        final char[] outcomeLetters;
         Outcomes last24h = Outcomes.NONE;
         Outcomes last7d = Outcomes.NONE;
         Outcomes total = Outcomes.NONE;
 
         private Line(int days) {
-            strip = "n".repeat(days).toCharArray();
+            outcomeLetters = "n".repeat(days).toCharArray();
         }
     }
 
@@ -37,41 +37,41 @@ final class DailyOutcomeTotals {
         this.today = today;
         this.days = new Outcomes[days];
         Arrays.fill(this.days, Outcomes.NONE);
-        clients.forEach(client -> lines.put(client.id().toString(), new Line(days)));
+        clients.forEach(client -> totalsByClient.put(client.id().toString(), new Line(days)));
     }
 
     /** Returns the first epoch day for which sums are needed. */
     long firstDay() {
-        return today + 1 - Math.max(WEEK, days.length);
+        return today + 1 - Math.max(DAYS_PER_WEEK, days.length);
     }
 
     void addDay(HistorySum sum) {
-        Line line = lines.get(sum.getClient());
+        Line line = totalsByClient.get(sum.getClient());
         long age = today - sum.getDay();
         if (line == null || age < 0) {
             return;
         }
         Outcomes outcomes = outcomes(sum);
-        if (age < WEEK) {
+        if (age < DAYS_PER_WEEK) {
             line.last7d = line.last7d.plus(outcomes);
         }
         if (age < days.length) {
             int place = days.length - 1 - (int) age;
             line.total = line.total.plus(outcomes);
-            line.strip[place] = outcomes.letter();
+            line.outcomeLetters[place] = outcomes.letter();
             days[place] = days[place].plus(outcomes);
         }
     }
 
     void addLast24h(HistorySum sum) {
-        Line line = lines.get(sum.getClient());
+        Line line = totalsByClient.get(sum.getClient());
         if (line != null) {
             line.last24h = outcomes(sum);
         }
     }
 
-    Line of(UUID client) {
-        return Objects.requireNonNull(lines.get(client.toString()));
+    Line forClient(UUID client) {
+        return Objects.requireNonNull(totalsByClient.get(client.toString()));
     }
 
     List<HistoryView.Day> days() {

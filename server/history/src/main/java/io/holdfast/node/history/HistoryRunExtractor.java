@@ -46,13 +46,13 @@ final class HistoryRunExtractor {
             case OPEN, CHECKPOINTED -> Optional.empty();
             case CANCELLED -> Optional.of(Outcome.CANCELLED);
             case FAILED -> Optional.of(Outcome.FAILED);
-            case COMPLETE -> Optional.of(made(job, Outcome.GOOD, Outcome.GOOD_AT_BOTH));
+            case COMPLETE -> Optional.of(completedOutcome(job, Outcome.GOOD, Outcome.GOOD_AT_BOTH));
             case COMPLETE_WITH_WARNINGS ->
-                    Optional.of(made(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
+                    Optional.of(completedOutcome(job, Outcome.WARNED, Outcome.WARNED_AT_BOTH));
         };
     }
 
-    private static Outcome made(JobRecord job, Outcome atOne, Outcome atBoth) {
+    private static Outcome completedOutcome(JobRecord job, Outcome atOne, Outcome atBoth) {
         if (job.row().filter(JobRecord::isWhole).isEmpty()) {
             return Outcome.FAILED;
         }
@@ -60,7 +60,7 @@ final class HistoryRunExtractor {
     }
 
     static HistoryRun of(JobRecord job, Outcome outcome) {
-        return run(ClientOwnership.sourceOf(job), job.id(), job.openedMicros(), outcome)
+        return run(ClientOwnership.sourceClientOf(job), job.id(), job.openedMicros(), outcome)
                 .setStoredBytes(job.isLiveBackup() ? job.totals().bytesStored() : 0)
                 .setMillis(Math.max(1, job.workMillis()))
                 .setBytes(job.totals().sourceBytes())
@@ -79,59 +79,61 @@ final class HistoryRunExtractor {
      * Returns the scheduled starts that have no job and whose start window closed in {@code (after, until]}, each under the id
      * its job would have had. Ignores starts before the client's plan last changed, or before the oldest retained job.
      */
-    static Stream<HistoryRun> missed(StateQueries record, Instant after, Instant until) {
-        ClusterState state = record.state();
+    static Stream<HistoryRun> missedRuns(StateQueries queries, Instant after, Instant until) {
+        ClusterState state = queries.state();
         Instant known =
                 Instant.ofEpochMilli(
                         state.keepsJobsFrom().map(JobRecord::openedMicros).orElse(0L) / 1000);
         Instant from = known.isAfter(after) ? known : after;
         Map<String, List<Instant>> starts = new HashMap<>();
-        return record.clients().stream()
+        return queries.clients().stream()
                 .filter(client -> !client.view().retired() && !client.view().roaming())
                 .flatMap(client ->
-                        missed(
-                                record,
+                        missedRuns(
+                                queries,
                                 client,
                                 starts.computeIfAbsent(
                                         client.view().group(),
                                         _ ->
-                                                JobScheduler.schedule(record, client)
+                                                JobScheduler.backupScheduleOf(queries, client)
                                                         .map(s ->
-                                                                starts(
-                                                                        record, s, known, from,
+                                                                elapsedStarts(
+                                                                        queries, s, known, from,
                                                                         until))
                                                         .orElse(List.of()))));
     }
 
-    private static Stream<HistoryRun> missed(
-            StateQueries record, StateQueries.Client client, List<Instant> starts) {
-        long planned = starts.isEmpty() ? 0 : BackupFreshness.plannedMicros(record, client);
+    private static Stream<HistoryRun> missedRuns(
+            StateQueries queries, StateQueries.Client client, List<Instant> starts) {
+        long planned = starts.isEmpty() ? 0 : BackupFreshness.scheduledSinceMicros(queries, client);
         return starts.stream()
                 .map(Instant::toEpochMilli)
                 .filter(due -> due * 1000 > planned)
                 .map(due -> JobScheduler.jobId(client.id(), due))
-                .filter(job -> record.state().job(job).isEmpty())
+                .filter(job -> queries.state().job(job).isEmpty())
                 .map(job ->
                         run(client.id(), job, Uuid7.epochMillis(job) * 1000, Outcome.MISSED)
                                 .build());
     }
 
     /** Returns the scheduled starts later than {@code known} whose start window closed in {@code (after, until]}. */
-    private static List<Instant> starts(
-            StateQueries record,
+    private static List<Instant> elapsedStarts(
+            StateQueries queries,
             ScheduleResource schedule,
             Instant known,
             Instant after,
             Instant until) {
         Stream<Instant> later =
                 Stream.iterate(
-                                JobScheduler.due(schedule, after, until),
+                                JobScheduler.firstStart(schedule, after, until),
                                 Optional::isPresent,
-                                last -> JobScheduler.due(schedule, last.orElseThrow(), until))
+                                last ->
+                                        JobScheduler.firstStart(
+                                                schedule, last.orElseThrow(), until))
                         .map(Optional::orElseThrow);
-        return Stream.concat(JobScheduler.newest(schedule, known, after).stream(), later)
+        return Stream.concat(JobScheduler.latestStart(schedule, known, after).stream(), later)
                 .filter(start -> {
-                    Instant over = BackupStartTimes.over(record, schedule, start);
+                    Instant over = BackupStartTimes.startDeadline(queries, schedule, start);
                     return over.isAfter(after) && !over.isAfter(until);
                 })
                 .toList();

@@ -46,26 +46,26 @@ import java.util.stream.Stream;
  */
 public final class HistoryService implements HistoryApi {
     /** How long to wait for a catalog before trying the next one. */
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration CATALOG_TIMEOUT = Duration.ofSeconds(3);
 
-    private static final int REMEMBERED_DAYS = 31;
+    private static final int CACHED_DAYS = 31;
 
     /** Bounds the cache to about 16 MB. Days with more clients are read each time. */
-    private static final int REMEMBERED_CLIENTS = 3_000;
+    private static final int MAX_CACHED_CLIENTS = 3_000;
 
     /** Up to this many clients, queries are restricted to those clients. */
-    private static final int FEW = 200;
+    private static final int MAX_FILTERED_CLIENTS = 200;
 
     private final Site site;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
-    private final Supplier<Predicate<JobRecord>> proven;
-    private final Predicate<ClusterState> forgottenProven;
-    private final Function<StateQueries, Stream<Fact>> heard;
-    private final Predicate<Site> isSilent;
+    private final Supplier<Predicate<JobRecord>> isProtected;
+    private final Predicate<ClusterState> evictedProtected;
+    private final Function<StateQueries, Stream<Fact>> clientFacts;
+    private final Predicate<Site> isSiteUnreachable;
     private final InstantSource clock;
-    private final Map<Long, ReadDay> remembered = new ConcurrentHashMap<>();
+    private final Map<Long, ReadDay> cacheByDay = new ConcurrentHashMap<>();
 
     private record ReadDay(long digest, List<HistorySum> sums) {}
 
@@ -79,44 +79,44 @@ public final class HistoryService implements HistoryApi {
      */
     HistoryService(
             Site site,
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             Function<Endpoint, BackupHistoryStore> catalogs,
             Supplier<List<StatusView.Store>> stores,
-            Supplier<Predicate<JobRecord>> proven,
-            Predicate<ClusterState> forgottenProven,
-            Function<StateQueries, Stream<Fact>> heard,
-            Predicate<Site> isSilent,
+            Supplier<Predicate<JobRecord>> isProtected,
+            Predicate<ClusterState> evictedProtected,
+            Function<StateQueries, Stream<Fact>> clientFacts,
+            Predicate<Site> isSiteUnreachable,
             InstantSource clock) {
-        this.heard = heard;
-        this.isSilent = isSilent;
+        this.clientFacts = clientFacts;
+        this.isSiteUnreachable = isSiteUnreachable;
         this.site = site;
-        this.record = record;
+        this.clusterState = clusterState;
         this.catalogs = catalogs;
         this.stores = stores;
-        this.proven = proven;
-        this.forgottenProven = forgottenProven;
+        this.isProtected = isProtected;
+        this.evictedProtected = evictedProtected;
         this.clock = clock;
     }
 
     /** Creates the service for a running node. */
     public static HistoryService of(
             Site site,
-            Supplier<ClusterState> record,
-            NodeRpcClients peers,
+            Supplier<ClusterState> clusterState,
+            NodeRpcClients rpcClients,
             Supplier<List<StatusView.Store>> stores,
-            DrProtectionRecorder marker,
-            Function<StateQueries, Stream<Fact>> heard,
-            Predicate<Site> isSilent,
+            DrProtectionRecorder protectionRecorder,
+            Function<StateQueries, Stream<Fact>> clientFacts,
+            Predicate<Site> isSiteUnreachable,
             InstantSource clock) {
         return new HistoryService(
                 site,
-                record,
-                at -> peers.catalog(at, PATIENCE),
+                clusterState,
+                at -> rpcClients.catalog(at, CATALOG_TIMEOUT),
                 stores,
-                marker::shown,
-                marker::areForgottenShown,
-                heard,
-                isSilent,
+                protectionRecorder::shownProtectedFilter,
+                protectionRecorder::areDroppedJobsProtected,
+                clientFacts,
+                isSiteUnreachable,
                 clock);
     }
 
@@ -128,47 +128,50 @@ public final class HistoryService implements HistoryApi {
                     "Not a period: " + period.days() + " days",
                     "Ask for 1 to " + Period.MOST_DAYS);
         }
-        StateQueries seen = lookup();
+        StateQueries seen = queries();
         Instant now = clock.instant();
         List<StateQueries.Client> clients =
                 (period.client() == null ? seen.clients() : List.of(seen.client(period.client())))
                         .stream().filter(client -> isVisible(seen.state(), client.id())).toList();
-        StateQueries lookup =
-                clients.size() <= FEW
-                        ? seen.only(clients.stream().map(StateQueries.Client::id).toList())
+        StateQueries queries =
+                clients.size() <= MAX_FILTERED_CLIENTS
+                        ? seen.restrictedTo(clients.stream().map(StateQueries.Client::id).toList())
                         : seen;
-        Set<Endpoint> silent = new LinkedHashSet<>();
+        Set<Endpoint> unreachable = new LinkedHashSet<>();
         CompletableFuture<Optional<DailyOutcomeTotals>> summing =
                 CompletableFuture.supplyAsync(
                         () ->
-                                first(
-                                        lookup,
-                                        silent,
-                                        database -> tally(database, clients, period.days(), now)),
+                                queryFirstReachable(
+                                        queries,
+                                        unreachable,
+                                        database ->
+                                                sumOutcomes(database, clients, period.days(), now)),
                         Thread::startVirtualThread);
         RestorePointFinder standings =
                 new RestorePointFinder(
-                        lookup,
-                        proven.get(),
-                        forgottenProven.test(lookup.state()),
-                        pieces(lookup, few(clients)),
-                        heard.apply(lookup),
+                        queries,
+                        isProtected.get(),
+                        evictedProtected.test(queries.state()),
+                        backupsByClient(queries, clientFilter(clients)),
+                        clientFacts.apply(queries),
                         now);
         Optional<DailyOutcomeTotals> sums = summing.join();
         DailyOutcomeTotals tally = sums.orElseGet(() -> new DailyOutcomeTotals(clients, 0, 0));
         Optional<Site> silentSite =
                 Stream.of(Site.LOCAL, Site.DR)
-                        .filter(other -> other != site && isSilent.test(other))
+                        .filter(other -> other != site && isSiteUnreachable.test(other))
                         .findFirst();
         return new HistoryView(
                 sums.isPresent()
                         ? null
                         : "No catalog answers: "
-                                + silent.stream()
+                                + unreachable.stream()
                                         .map(Endpoint::toString)
                                         .collect(Collectors.joining(", ")),
                 clients.stream()
-                        .map(client -> standings.of(client, tally.of(client.id()), silentSite))
+                        .map(client ->
+                                standings.summarize(
+                                        client, tally.forClient(client.id()), silentSite))
                         .sorted(RestorePointFinder.WORST_FIRST)
                         .toList(),
                 tally.days());
@@ -178,8 +181,8 @@ public final class HistoryService implements HistoryApi {
     public List<StoreForecast> storeForecasts() {
         Instant now = clock.instant();
         Optional<List<StoreFill>> fills =
-                first(
-                        lookup(),
+                queryFirstReachable(
+                        queries(),
                         new HashSet<>(),
                         database -> database.fills(CapacityForecaster.firstDay(now)));
         return stores.get().stream()
@@ -204,33 +207,34 @@ public final class HistoryService implements HistoryApi {
     }
 
     /** Throws until this node has the cluster state, so that the cluster does not appear to have no clients. */
-    private StateQueries lookup() {
-        StateQueries lookup = ClientOwnership.seen(record.get());
-        var _ = lookup.mbr();
-        return lookup;
+    private StateQueries queries() {
+        StateQueries queries = ClientOwnership.queriesForCaller(clusterState.get());
+        var _ = queries.mbr();
+        return queries;
     }
 
-    private Site nearest(StateQueries lookup) {
-        return site == Site.WITNESS ? lookup.state().epoch().site() : site;
+    private Site nearestSite(StateQueries queries) {
+        return site == Site.WITNESS ? queries.state().epoch().site() : site;
     }
 
     private interface Question<T> {
-        T ask(BackupHistoryStore database) throws RemoteException;
+        T execute(BackupHistoryStore database) throws RemoteException;
     }
 
     /** Returns the result from the first database that responds, and adds those that fail to {@code unreachable}. */
-    private <T> Optional<T> first(StateQueries lookup, Set<Endpoint> silent, Question<T> question) {
-        for (Endpoint at : HistoryWriter.databases(lookup, nearest(lookup))) {
+    private <T> Optional<T> queryFirstReachable(
+            StateQueries queries, Set<Endpoint> unreachable, Question<T> query) {
+        for (Endpoint at : HistoryWriter.databases(queries, nearestSite(queries))) {
             try {
-                return Optional.of(question.ask(catalogs.apply(at)));
+                return Optional.of(query.execute(catalogs.apply(at)));
             } catch (RemoteException e) {
-                silent.add(at);
+                unreachable.add(at);
             }
         }
         return Optional.empty();
     }
 
-    private DailyOutcomeTotals tally(
+    private DailyOutcomeTotals sumOutcomes(
             BackupHistoryStore database, List<StateQueries.Client> clients, int days, Instant now)
             throws RemoteException {
         long micros = now.toEpochMilli() * 1000;
@@ -239,57 +243,63 @@ public final class HistoryService implements HistoryApi {
         if (clients.isEmpty()) {
             return tally;
         }
-        if (clients.size() == 1 || (clients.size() <= FEW && days <= REMEMBERED_DAYS)) {
-            database.sums(few(clients), tally.firstDay()).forEach(tally::addDay);
+        if (clients.size() == 1
+                || (clients.size() <= MAX_FILTERED_CLIENTS && days <= CACHED_DAYS)) {
+            database.sums(clientFilter(clients), tally.firstDay()).forEach(tally::addDay);
         } else {
             for (var day : database.digests(tally.firstDay()).entrySet()) {
-                sums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
-                remembered.keySet().removeIf(old -> old <= today - REMEMBERED_DAYS);
+                cachedSums(database, day.getKey(), day.getValue()).forEach(tally::addDay);
+                cacheByDay.keySet().removeIf(old -> old <= today - CACHED_DAYS);
             }
         }
-        database.sumsSince(micros - BackupHistoryStore.DAY_MICROS, few(clients))
+        database.sumsSince(micros - BackupHistoryStore.DAY_MICROS, clientFilter(clients))
                 .forEach(tally::addLast24h);
         return tally;
     }
 
     /** Returns the clients' ids, or an empty list (no filter) if there are too many. */
-    private static List<String> few(List<StateQueries.Client> clients) {
-        return clients.size() > FEW
+    private static List<String> clientFilter(List<StateQueries.Client> clients) {
+        return clients.size() > MAX_FILTERED_CLIENTS
                 ? List.of()
                 : clients.stream().map(client -> client.id().toString()).toList();
     }
 
-    private List<HistorySum> sums(BackupHistoryStore database, long day, long digest)
+    private List<HistorySum> cachedSums(BackupHistoryStore database, long day, long digest)
             throws RemoteException {
-        ReadDay known = remembered.get(day);
+        ReadDay known = cacheByDay.get(day);
         if (known == null || known.digest() != digest) {
             known = new ReadDay(digest, database.sums(day));
-            if (known.sums().size() <= REMEMBERED_CLIENTS) {
-                remembered.put(day, known);
+            if (known.sums().size() <= MAX_CACHED_CLIENTS) {
+                cacheByDay.put(day, known);
             }
         }
         return known.sums();
     }
 
     /** Returns backup totals by client from the nearest site's catalogs, or empty if any catalog is unreachable. */
-    private Optional<Map<String, ClientPieces>> pieces(StateQueries lookup, List<String> only) {
-        List<Endpoint> all = NodeRpcClients.at(lookup, lookup.catalogAddresses(), nearest(lookup));
+    private Optional<Map<String, ClientPieces>> backupsByClient(
+            StateQueries queries, List<String> only) {
+        List<Endpoint> all =
+                NodeRpcClients.resolveAll(
+                        queries, queries.catalogAddresses(), nearestSite(queries));
         if (all.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(CatalogResponses.ask(all, at -> catalogs.apply(at).piecesByClient(only)))
-                .filter(asked -> asked.silent().isEmpty())
+        return Optional.of(
+                        CatalogResponses.queryAll(
+                                all, at -> catalogs.apply(at).piecesByClient(only)))
+                .filter(asked -> asked.failures().isEmpty())
                 .map(asked ->
                         asked.found().stream()
                                 .collect(
                                         Collectors.toMap(
                                                 ClientPieces::getClient,
                                                 p -> p,
-                                                HistoryService::together)));
+                                                HistoryService::merge)));
     }
 
     /** Merges the totals of a client that has backups in two catalogs. */
-    private static ClientPieces together(ClientPieces one, ClientPieces other) {
+    private static ClientPieces merge(ClientPieces one, ClientPieces other) {
         ClientPieces.Builder both =
                 (one.getNewestMicros() > other.getNewestMicros() ? one : other)
                         .toBuilder()

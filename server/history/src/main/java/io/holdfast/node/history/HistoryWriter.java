@@ -42,87 +42,90 @@ import org.slf4j.LoggerFactory;
  */
 public final class HistoryWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HistoryWriter.class);
-    private static final Duration LOOK = Duration.ofMinutes(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** How far back a new leader searches for missed backups. */
-    private static final Duration BACK = Duration.ofDays(35);
+    private static final Duration MISSED_LOOKBACK = Duration.ofDays(35);
 
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
     private final InstantSource clock;
 
     /** The databases that have received every write, with their incarnations. */
-    private final Map<Endpoint, String> level = new LinkedHashMap<>();
+    private final Map<Endpoint, String> inSyncDatabases = new LinkedHashMap<>();
 
     /** By store, the last day on which its usage was recorded. */
-    private final Map<String, Long> filled = new HashMap<>();
+    private final Map<String, Long> lastUsageDay = new HashMap<>();
 
-    private Map<UUID, HistoryRun.Outcome> told = Map.of();
-    private List<JobRecord> toldJobs = List.of();
-    private Instant missedUntil = Instant.EPOCH;
-    private Instant looked = Instant.EPOCH;
+    private Map<UUID, HistoryRun.Outcome> writtenOutcomes = Map.of();
+    private List<JobRecord> writtenJobs = List.of();
+    private Instant missedCheckedUntil = Instant.EPOCH;
+    private Instant lastCheck = Instant.EPOCH;
 
     /** @param stores queries the usage of both sites' stores */
     public HistoryWriter(
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             Function<Endpoint, BackupHistoryStore> catalogs,
             Supplier<List<StatusView.Store>> stores,
             InstantSource clock) {
-        this.record = record;
+        this.clusterState = clusterState;
         this.catalogs = catalogs;
         this.stores = stores;
         this.clock = clock;
     }
 
     /** Every catalog database, those of one site first. */
-    static List<Endpoint> databases(StateQueries record, Site first) {
+    static List<Endpoint> databases(StateQueries queries, Site first) {
         return Stream.of(first, first.peer())
-                .flatMap(
-                        site -> NodeRpcClients.at(record, record.catalogAddresses(), site).stream())
+                .flatMap(site ->
+                        NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site)
+                                .stream())
                 .distinct()
                 .toList();
     }
 
     /** Writes the history that is new since the last round. Blocks. */
-    public void round() {
-        StateQueries lookup = StateQueries.in(record.get());
+    public void runRound() {
+        StateQueries queries = StateQueries.of(clusterState.get());
         Instant now = clock.instant();
-        boolean looks = level.isEmpty() || Duration.between(looked, now).abs().compareTo(LOOK) >= 0;
-        if (looks) {
-            looked = now;
-            List<Endpoint> all = databases(lookup, lookup.state().epoch().site());
+        boolean isCheckDue =
+                inSyncDatabases.isEmpty()
+                        || Duration.between(lastCheck, now).abs().compareTo(CHECK_INTERVAL) >= 0;
+        if (isCheckDue) {
+            lastCheck = now;
+            List<Endpoint> all = databases(queries, queries.state().epoch().site());
 
-            level.keySet().retainAll(all);
-            all.forEach(at -> welcome(at, now));
+            inSyncDatabases.keySet().retainAll(all);
+            all.forEach(at -> ensureInSync(at, now));
         }
-        if (level.isEmpty()) {
+        if (inSyncDatabases.isEmpty()) {
             return;
         }
-        tellJobs(lookup.state().jobs());
-        if (looks) {
-            tellMissed(lookup, now);
-            tellFills(now);
+        writeJobs(queries.state().jobs());
+        if (isCheckDue) {
+            writeMissed(queries, now);
+            writeStoreUsage(now);
         }
     }
 
     /** Brings a new or previously unreachable database in sync with the others. */
-    private void welcome(Endpoint at, Instant now) {
-        String known = level.remove(at);
+    private void ensureInSync(Endpoint at, Instant now) {
+        String known = inSyncDatabases.remove(at);
         try {
             BackupHistoryStore database = catalogs.apply(at);
             String incarnation = database.incarnation();
             if (!incarnation.equals(known)) {
-                if (level.isEmpty()) {
-                    told = Map.of();
-                    toldJobs = List.of();
-                    missedUntil = now.minus(BACK);
+                if (inSyncDatabases.isEmpty()) {
+                    writtenOutcomes = Map.of();
+                    writtenJobs = List.of();
+                    missedCheckedUntil = now.minus(MISSED_LOOKBACK);
                 }
-                for (Endpoint other : level.keySet()) {
+                for (Endpoint other : inSyncDatabases.keySet()) {
                     exchange(database, catalogs.apply(other), now);
                 }
             }
-            level.put(at, incarnation);
+            inSyncDatabases.put(at, incarnation);
         } catch (RemoteException e) {
             LOG.debug("The history of catalog {} is not in sync: {}", at, e.getMessage());
         }
@@ -130,12 +133,12 @@ public final class HistoryWriter {
 
     private static void exchange(BackupHistoryStore one, BackupHistoryStore other, Instant now)
             throws RemoteException {
-        give(one, other, now);
-        give(other, one, now);
+        copyDifferingDays(one, other, now);
+        copyDifferingDays(other, one, now);
     }
 
-    private static void give(BackupHistoryStore from, BackupHistoryStore to, Instant now)
-            throws RemoteException {
+    private static void copyDifferingDays(
+            BackupHistoryStore from, BackupHistoryStore to, Instant now) throws RemoteException {
         Map<Long, Long> there = to.digests(0);
         for (var day : new TreeMap<>(from.digests(0)).reversed().entrySet()) {
             if (!day.getValue().equals(there.get(day.getKey()))) {
@@ -152,8 +155,8 @@ public final class HistoryWriter {
         }
     }
 
-    private void tellJobs(List<JobRecord> jobs) {
-        if (jobs.equals(toldJobs)) {
+    private void writeJobs(List<JobRecord> jobs) {
+        if (jobs.equals(writtenJobs)) {
             return;
         }
         Map<UUID, HistoryRun.Outcome> now = HashMap.newHashMap(jobs.size());
@@ -162,30 +165,31 @@ public final class HistoryWriter {
             HistoryRunExtractor.outcome(job)
                     .ifPresent(outcome -> {
                         now.put(job.id(), outcome);
-                        if (told.get(job.id()) != outcome) {
+                        if (writtenOutcomes.get(job.id()) != outcome) {
                             news.add(HistoryRunExtractor.of(job, outcome));
                         }
                     });
         }
-        batches(news.stream()).forEach(runs -> tell(runs, List.of()));
-        told = now;
-        toldJobs = jobs;
+        batches(news.stream()).forEach(runs -> writeToAll(runs, List.of()));
+        writtenOutcomes = now;
+        writtenJobs = jobs;
     }
 
-    private void tellMissed(StateQueries lookup, Instant now) {
-        Instant until = now.minus(HealthChecks.LATE);
-        Instant after = Collections.max(List.of(missedUntil, now.minus(BACK)));
-        batches(HistoryRunExtractor.missed(lookup, after, until))
-                .forEach(runs -> tell(runs, List.of()));
-        missedUntil = until;
+    private void writeMissed(StateQueries queries, Instant now) {
+        Instant until = now.minus(HealthChecks.BACKUP_START_GRACE);
+        Instant after = Collections.max(List.of(missedCheckedUntil, now.minus(MISSED_LOOKBACK)));
+        batches(HistoryRunExtractor.missedRuns(queries, after, until))
+                .forEach(runs -> writeToAll(runs, List.of()));
+        missedCheckedUntil = until;
     }
 
-    private void tellFills(Instant now) {
+    private void writeStoreUsage(Instant now) {
         long micros = now.toEpochMilli() * 1000;
         long today = BackupHistoryStore.day(micros);
         for (StatusView.Store store : stores.get()) {
-            if (store.reachable() && !Objects.equals(filled.put(store.endpoint(), today), today)) {
-                tell(
+            if (store.reachable()
+                    && !Objects.equals(lastUsageDay.put(store.endpoint(), today), today)) {
+                writeToAll(
                         List.of(),
                         List.of(
                                 StoreFill.newBuilder()
@@ -198,13 +202,16 @@ public final class HistoryWriter {
     }
 
     /** A database that fails the write is out of sync. If none is in sync, everything is written again. */
-    private void tell(List<HistoryRun> runs, List<StoreFill> fills) {
-        for (Endpoint at : List.copyOf(level.keySet())) {
+    private void writeToAll(List<HistoryRun> runs, List<StoreFill> fills) {
+        for (Endpoint at : List.copyOf(inSyncDatabases.keySet())) {
             try {
                 catalogs.apply(at).addHistory(runs, fills);
             } catch (RemoteException e) {
-                LOG.info("Cannot write the history to catalog {}; will retry: {}", at, e.getMessage());
-                level.remove(at);
+                LOG.info(
+                        "Cannot write the history to catalog {}; will retry: {}",
+                        at,
+                        e.getMessage());
+                inSyncDatabases.remove(at);
             }
         }
     }

@@ -42,15 +42,15 @@ public final class JobQueries {
             Comparator.comparingLong(JobRecord::openedMicros);
 
     private final ClusterState state;
-    private final Set<UUID> lost;
-    private final Predicate<JobRecord> proven;
-    private final Map<UUID, String> names = new HashMap<>();
+    private final Set<UUID> lostJobs;
+    private final Predicate<JobRecord> isProtected;
+    private final Map<UUID, String> clientNames = new HashMap<>();
 
     /** @param isProtected whether a job's backup may be shown as at both sites */
-    public JobQueries(ClusterState state, Predicate<JobRecord> proven) {
+    public JobQueries(ClusterState state, Predicate<JobRecord> isProtected) {
         this.state = state;
-        this.lost = state.lostPieces();
-        this.proven = proven;
+        this.lostJobs = state.lostPieces();
+        this.isProtected = isProtected;
     }
 
     /**
@@ -70,12 +70,12 @@ public final class JobQueries {
         Map<String, Integer> outcomes = new HashMap<>();
         List<JobRecord> matching = new ArrayList<>();
         long oldest = Math.min(search.from(), firstHour * HOUR_MICROS);
-        Predicate<JobRecord> wanted = about(search, visible);
+        Predicate<JobRecord> wanted = matcher(search, visible);
         for (JobRecord job :
                 search.client() == null
                         ? state.jobs()
-                        : state.jobsOf(StateQueries.in(state).client(search.client()).id())) {
-            if ((job.openedMicros() < oldest && !runs(job)) || !wanted.test(job)) {
+                        : state.jobsOf(StateQueries.of(state).client(search.client()).id())) {
+            if ((job.openedMicros() < oldest && !isRunning(job)) || !wanted.test(job)) {
                 continue;
             }
             String outcome = outcome(job);
@@ -84,23 +84,23 @@ public final class JobQueries {
                 begun[(int) hour]++;
                 failed[(int) hour] += outcome.equals("failed") ? 1 : 0;
             }
-            if (isInTime(search, job)) {
+            if (isInRange(search, job)) {
                 outcomes.merge(outcome, 1, Integer::sum);
                 if (search.outcome() == null || search.outcome().equals(outcome)) {
                     matching.add(job);
                 }
             }
         }
-        matching.sort(Comparator.comparing(JobQueries::runs).thenComparing(BY_TIME));
+        matching.sort(Comparator.comparing(JobQueries::isRunning).thenComparing(BY_TIME));
         List<JobRecord> page =
                 matching.reversed().stream()
                         .skip(Math.max(0, search.skip()))
                         .limit(JobSearchApi.PAGE)
                         .toList();
-        Map<UUID, JobView.Progress> heard =
-                page.stream().anyMatch(JobQueries::runs) ? running.get() : Map.of();
+        Map<UUID, JobView.Progress> progress =
+                page.stream().anyMatch(JobQueries::isRunning) ? running.get() : Map.of();
         return new Found(
-                page.stream().map(job -> row(job, heard.get(job.id()))).toList(),
+                page.stream().map(job -> row(job, progress.get(job.id()))).toList(),
                 matching.size(),
                 outcomes,
                 IntStream.range(0, HOURS)
@@ -117,7 +117,7 @@ public final class JobQueries {
                         .orElse(null));
     }
 
-    private Predicate<JobRecord> about(Search search, Predicate<UUID> visible) {
+    private Predicate<JobRecord> matcher(Search search, Predicate<UUID> visible) {
         String text =
                 Objects.requireNonNullElse(search.text(), "").strip().transform(Letters::lower);
         Map<UUID, Boolean> seen = new HashMap<>();
@@ -125,29 +125,30 @@ public final class JobQueries {
                 (search.kind() == null || search.kind().equals(job.kind()))
                         && seen.computeIfAbsent(job.client(), visible::test)
                         && (text.isEmpty()
-                                || (name(job) + " " + job.id() + " " + message(job))
+                                || (clientName(job) + " " + job.id() + " " + message(job))
                                         .transform(Letters::lower)
                                         .contains(text));
     }
 
-    private static boolean isInTime(Search search, JobRecord job) {
+    private static boolean isInRange(Search search, JobRecord job) {
         boolean begun = job.openedMicros() >= search.from();
         return search.until() == null
-                ? begun || runs(job)
+                ? begun || isRunning(job)
                 : begun && job.openedMicros() < search.until();
     }
 
-    private static boolean runs(JobRecord job) {
+    private static boolean isRunning(JobRecord job) {
         return job.state() == JobState.OPEN;
     }
 
-    private String name(JobRecord job) {
-        return names.computeIfAbsent(job.client(), id -> ApiViewFactory.clientName(state, id));
+    private String clientName(JobRecord job) {
+        return clientNames.computeIfAbsent(
+                job.client(), id -> ApiViewFactory.clientName(state, id));
     }
 
     /** Hides a restore's message, which may name files that not every viewer of the job may see. */
     private String message(JobRecord job) {
-        return job.isBackup() ? JobDrainPlanner.shown(state, job) : "";
+        return job.isBackup() ? JobDrainPlanner.displayMessage(state, job) : "";
     }
 
     private String outcome(JobRecord job) {
@@ -157,18 +158,18 @@ public final class JobQueries {
             case CANCELLED -> "cancelled";
             case CHECKPOINTED -> job.isBackup() ? "moved" : "cancelled";
             case COMPLETE, COMPLETE_WITH_WARNINGS ->
-                    job.row().map(piece -> fate(job, piece)).orElse("done");
+                    job.row().map(piece -> backupOutcome(job, piece)).orElse("done");
         };
     }
 
-    private String fate(JobRecord job, CatalogRecord piece) {
-        if (!JobRecord.isWhole(piece) || lost.contains(job.id())) {
+    private String backupOutcome(JobRecord job, CatalogRecord piece) {
+        if (!JobRecord.isWhole(piece) || lostJobs.contains(job.id())) {
             return "failed";
         }
         if (job.isExpired()) {
             return "expired";
         }
-        return proven.test(job) && state.keeper(piece.piece()).isEmpty()
+        return isProtected.test(job) && state.keeper(piece.piece()).isEmpty()
                 ? "both-sites"
                 : "one-site";
     }
@@ -178,31 +179,33 @@ public final class JobQueries {
      *
      * @param progress the latest report, if the job is running
      */
-    public Row row(JobRecord job, JobView.@Nullable Progress heard) {
+    public Row row(JobRecord job, JobView.@Nullable Progress progress) {
         return new Row(
                 job.id(),
                 JobPlanner.isDryRun(job.job()) ? "dry run" : job.kind(),
                 job.level(),
-                name(job),
+                clientName(job),
                 outcome(job),
                 Moment.of(job.openedMicros()),
-                lost.contains(job.id()) ? "Its data was lost with the store" : message(job),
+                lostJobs.contains(job.id()) ? "Its data was lost with the store" : message(job),
                 job.totals().warnings(),
-                runs(job) ? heard : ApiViewFactory.totals(job),
-                runs(job) && heard != null ? part(job, heard).orElse(null) : null);
+                isRunning(job) ? progress : ApiViewFactory.totals(job),
+                isRunning(job) && progress != null
+                        ? fractionDone(job, progress).orElse(null)
+                        : null);
     }
 
     /** Estimates the completed fraction. Empty once the job has outgrown its reference job. */
-    private Optional<Double> part(JobRecord job, JobView.Progress heard) {
-        return yardstick(job)
+    private Optional<Double> fractionDone(JobRecord job, JobView.Progress progress) {
+        return referenceJob(job)
                 .filter(_ -> !job.isLog())
                 .map(JobRecord::totals)
                 // With only a few files, a single one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)
                 .map(whole ->
                         job.level().equals("incremental")
-                                ? (double) heard.files() / whole.files()
-                                : (double) heard.bytesRead() / whole.sourceBytes())
+                                ? (double) progress.files() / whole.files()
+                                : (double) progress.bytesRead() / whole.sourceBytes())
                 .filter(part -> part >= 0 && part < 1);
     }
 
@@ -210,7 +213,7 @@ public final class JobQueries {
      * Returns the job to measure progress against: the previous backup of the same sources, or the backup that a full restore
      * reads.
      */
-    private Optional<JobRecord> yardstick(JobRecord job) {
+    private Optional<JobRecord> referenceJob(JobRecord job) {
         if (job.isBackup()) {
             return state.jobsOf(job.client()).stream()
                     .filter(other -> other.row().isPresent() && source(other).equals(source(job)))
@@ -218,7 +221,7 @@ public final class JobQueries {
         }
         return JobPlanner.pieceOf(job.job())
                 .filter(_ -> JobPlanner.writesWholePiece(job.job()))
-                .flatMap(piece -> JobPlanner.makerOf(state, piece));
+                .flatMap(piece -> JobPlanner.findBackupJob(state, piece));
     }
 
     private static String source(JobRecord job) {
@@ -226,7 +229,7 @@ public final class JobQueries {
     }
 
     /** How many jobs of its client and kind have failed in a row, up to this one. */
-    public int failures(JobRecord job) {
+    public int consecutiveFailures(JobRecord job) {
         return (int)
                 state.jobsOf(job.client()).stream()
                         .filter(other ->

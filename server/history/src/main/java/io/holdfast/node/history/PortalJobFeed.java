@@ -43,18 +43,18 @@ import org.jspecify.annotations.Nullable;
  * downtime. Thread-safe; blocks. Serves one request at a time, so a compromised portal cannot overload a catalog.
  */
 public final class PortalJobFeed implements FeedApi {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int MOST_DATABASES = 64;
-    private static final Pattern PLACE = Pattern.compile("([\\w-]{22})\\.(\\d{1,18})");
+    private static final Duration PERMIT_TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_DATABASES = 64;
+    private static final Pattern POSITION_PATTERN = Pattern.compile("([\\w-]{22})\\.(\\d{1,18})");
 
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final Function<Endpoint, BackupHistoryStore> catalogs;
-    private final SealingKey seal;
+    private final SealingKey sealingKey;
     private final InstantSource clock;
-    private final Semaphore turn = new Semaphore(1, true);
+    private final Semaphore requestPermit = new Semaphore(1, true);
 
     /** Guarded by {@code requestPermit}. */
-    private @Nullable Known known;
+    private @Nullable Known cachedRoster;
 
     /**
      * A cached roster.
@@ -62,57 +62,59 @@ public final class PortalJobFeed implements FeedApi {
      * @param inputs the resource lists that it was built from, compared by identity
      */
     private record Known(
-            List<? extends List<VersionedResource>> of,
+            List<? extends List<VersionedResource>> inputs,
             Roster roster,
             Map<String, Followed> byClient) {}
 
     /** @param sealingKey shared by all nodes */
     public PortalJobFeed(
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             Function<Endpoint, BackupHistoryStore> catalogs,
-            SealingKey seal,
+            SealingKey sealingKey,
             InstantSource clock) {
-        this.record = record;
+        this.clusterState = clusterState;
         this.catalogs = catalogs;
-        this.seal = seal;
+        this.sealingKey = sealingKey;
         this.clock = clock;
     }
 
     /** Returns the pseudonymous id under which the feed lists a client or job. */
-    public static long opaque(SealingKey seal, Object id) {
-        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(seal.mark("feed " + id))).getLong();
+    public static long opaqueId(SealingKey sealingKey, Object id) {
+        return ByteBuffer.wrap(Base64.getUrlDecoder().decode(sealingKey.mark("feed " + id)))
+                .getLong();
     }
 
-    private <T> T inTurn(Function<StateQueries, T> answer) {
-        if (!Uninterruptibles.tryAcquireUninterruptibly(turn, PATIENCE)) {
+    private <T> T withPermit(Function<StateQueries, T> handler) {
+        if (!Uninterruptibles.tryAcquireUninterruptibly(requestPermit, PERMIT_TIMEOUT)) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
                     "This node is busy with another portal",
                     "Try again later");
         }
         try {
-            StateQueries lookup = StateQueries.in(record.get());
-            var _ = lookup.mbr(); // throws without cluster state, instead of reporting no owners
-            return answer.apply(lookup);
+            StateQueries queries = StateQueries.of(clusterState.get());
+            var _ = queries.mbr(); // throws without cluster state, instead of reporting no owners
+            return handler.apply(queries);
         } finally {
-            turn.release();
+            requestPermit.release();
         }
     }
 
     @Override
     public Roster roster() {
-        return inTurn(lookup -> known(lookup.state()).roster());
+        return withPermit(queries -> currentRoster(queries.state()).roster());
     }
 
     @SuppressWarnings("ReferenceEquality") // a changed list is a new instance
-    private Known known(ClusterState state) {
-        List<? extends List<VersionedResource>> of =
+    private Known currentRoster(ClusterState state) {
+        List<? extends List<VersionedResource>> inputs =
                 Stream.of(Resource.Type.CLIENT, Resource.Type.OWNER, Resource.Type.OWNER_NOTE)
                         .map(state::resources)
                         .toList();
-        Known before = known;
+        Known before = cachedRoster;
         if (before != null
-                && IntStream.range(0, of.size()).allMatch(i -> of.get(i) == before.of().get(i))) {
+                && IntStream.range(0, inputs.size())
+                        .allMatch(i -> inputs.get(i) == before.inputs().get(i))) {
             return before;
         }
         Map<String, Followed> byClient = new HashMap<>();
@@ -122,14 +124,15 @@ public final class PortalJobFeed implements FeedApi {
             ClientOwnership.clientsOfOwner(state, owner.name())
                     .forEach(client ->
                             byClient.put(
-                                    client.toString(), new Followed(opaque(seal, client), days)));
+                                    client.toString(),
+                                    new Followed(opaqueId(sealingKey, client), days)));
         }
         List<Followed> all =
                 byClient.values().stream()
                         .sorted(Comparator.comparingLong(Followed::system))
                         .toList();
-        Known now = new Known(of, new Roster(seal.mark("roster " + all), all), byClient);
-        known = now;
+        Known now = new Known(inputs, new Roster(sealingKey.mark("roster " + all), all), byClient);
+        cachedRoster = now;
         return now;
     }
 
@@ -143,13 +146,13 @@ public final class PortalJobFeed implements FeedApi {
     }
 
     @Override
-    public Page runs(Ask ask) {
-        return inTurn(lookup -> page(lookup, known(lookup.state()), ask));
+    public Page runs(Ask request) {
+        return withPermit(queries -> page(queries, currentRoster(queries.state()), request));
     }
 
-    private Page page(StateQueries lookup, Known systems, Ask ask) {
+    private Page page(StateQueries queries, Known systems, Ask request) {
         String roster = systems.roster().digest();
-        Long wanted = ask.system();
+        Long wanted = request.system();
         List<String> only =
                 wanted == null
                         ? List.of()
@@ -158,20 +161,20 @@ public final class PortalJobFeed implements FeedApi {
                                 .map(Map.Entry::getKey)
                                 .toList();
         if (wanted != null && only.isEmpty()) {
-            return new Page(List.of(), ask.cursor(), false, roster);
+            return new Page(List.of(), request.cursor(), false, roster);
         }
-        Map<String, Long> before = places(ask.cursor());
+        Map<String, Long> before = parseCursor(request.cursor());
         Map<String, Long> after = new LinkedHashMap<>();
         List<Run> runs = new ArrayList<>();
         boolean more = false;
         boolean silent = false;
-        for (Endpoint at : HistoryWriter.databases(lookup, lookup.state().epoch().site())) {
+        for (Endpoint at : HistoryWriter.databases(queries, queries.state().epoch().site())) {
             try {
                 BackupHistoryStore database = catalogs.apply(at);
-                String name = seal.mark("database " + database.incarnation());
+                String name = sealingKey.mark("database " + database.incarnation());
                 long seq = before.getOrDefault(name, 0L);
                 List<HistoryRun> some = database.runsAfter(seq, only);
-                some.forEach(run -> told(run, systems).ifPresent(runs::add));
+                some.forEach(run -> toFeedRun(run, systems).ifPresent(runs::add));
                 after.put(name, some.isEmpty() ? seq : some.getLast().getSeq());
                 more |= some.size() == CatalogDatabase.MAX_BATCH;
             } catch (RemoteException e) {
@@ -188,7 +191,7 @@ public final class PortalJobFeed implements FeedApi {
         return new Page(
                 runs,
                 after.entrySet().stream()
-                        .limit(MOST_DATABASES)
+                        .limit(MAX_DATABASES)
                         .map(place -> place.getKey() + "." + place.getValue())
                         .collect(Collectors.joining(",")),
                 more,
@@ -196,16 +199,17 @@ public final class PortalJobFeed implements FeedApi {
     }
 
     /** Parses a cursor into positions by database. A missing or malformed position means the beginning. */
-    private static Map<String, Long> places(String cursor) {
+    private static Map<String, Long> parseCursor(String cursor) {
         Map<String, Long> places = new LinkedHashMap<>();
-        PLACE.matcher(cursor)
+        POSITION_PATTERN
+                .matcher(cursor)
                 .results()
-                .limit(MOST_DATABASES)
+                .limit(MAX_DATABASES)
                 .forEach(place -> places.put(place.group(1), Long.parseLong(place.group(2))));
         return places;
     }
 
-    private Optional<Run> told(HistoryRun run, Known systems) {
+    private Optional<Run> toFeedRun(HistoryRun run, Known systems) {
         long day = BackupHistoryStore.day(run.getMicros());
         return Optional.ofNullable(systems.byClient().get(run.getClient()))
                 .filter(system ->
@@ -213,7 +217,7 @@ public final class PortalJobFeed implements FeedApi {
                 .map(system ->
                         new Run(
                                 system.system(),
-                                opaque(seal, run.getJob()),
+                                opaqueId(sealingKey, run.getJob()),
                                 day,
                                 Outcome.valueOf(run.getOutcome().name()),
                                 run.getMillis(),

@@ -41,16 +41,16 @@ final class RestorePointFinder {
                     .thenComparing(c -> !c.critical())
                     .thenComparing(HistoryView.Client::name);
 
-    private final StateQueries record;
-    private final Predicate<JobRecord> proven;
-    private final boolean forgottenProven;
-    private final Optional<Map<String, ClientPieces>> pieces;
-    private final Map<UUID, Long> atOneSite;
-    private final Map<UUID, Long> gone;
-    private final Set<UUID> lost;
-    private final Function<UUID, Optional<Long>> restorable;
-    private final Map<UUID, RtoCompliance.Measured> restores;
-    private final Map<String, String> troubles = new HashMap<>();
+    private final StateQueries queries;
+    private final Predicate<JobRecord> isProtected;
+    private final boolean evictedProtected;
+    private final Optional<Map<String, ClientPieces>> backupsByClient;
+    private final Map<UUID, Long> singleSiteCounts;
+    private final Map<UUID, Long> lostCounts;
+    private final Set<UUID> lostJobs;
+    private final Function<UUID, Optional<Long>> lastGoodBackupMicros;
+    private final Map<UUID, RtoCompliance.Measured> measuredRestores;
+    private final Map<String, String> problemsBySubject = new HashMap<>();
 
     /**
      * @param isProtected whether a job's backup may be shown as at both sites
@@ -59,89 +59,98 @@ final class RestorePointFinder {
      * @param clientFacts what this node knows of clients beyond the cluster state
      */
     RestorePointFinder(
-            StateQueries record,
-            Predicate<JobRecord> proven,
-            boolean forgottenProven,
-            Optional<Map<String, ClientPieces>> pieces,
-            Stream<HealthChecks.Fact> heard,
+            StateQueries queries,
+            Predicate<JobRecord> isProtected,
+            boolean evictedProtected,
+            Optional<Map<String, ClientPieces>> backupsByClient,
+            Stream<HealthChecks.Fact> clientFacts,
             Instant now) {
-        this.record = record;
-        this.proven = proven;
-        this.forgottenProven = forgottenProven;
-        this.pieces = pieces;
-        ClusterState state = record.state();
-        atOneSite =
+        this.queries = queries;
+        this.isProtected = isProtected;
+        this.evictedProtected = evictedProtected;
+        this.backupsByClient = backupsByClient;
+        ClusterState state = queries.state();
+        singleSiteCounts =
                 Stream.concat(
                                 state.expiries().stream()
                                         .filter(e -> !e.isEverywhere())
                                         .map(ExpiredPiece::client),
                                 state.unprotectedPieces().stream().map(JobRecord::client))
                         .collect(Collectors.groupingBy(client -> client, Collectors.counting()));
-        lost = state.lostPieces();
-        gone =
-                lost.stream()
+        lostJobs = state.lostPieces();
+        lostCounts =
+                lostJobs.stream()
                         .flatMap(id -> state.job(id).stream())
                         .filter(job -> job.row().isPresent() && !job.isExpired())
                         .collect(Collectors.groupingBy(JobRecord::client, Collectors.counting()));
-        restorable = BackupFreshness.restorable(state, now);
-        restores = RtoCompliance.measurements(record);
+        lastGoodBackupMicros = BackupFreshness.newestRestorableMicros(state, now);
+        measuredRestores = RtoCompliance.measurements(queries);
         for (HealthChecks.Fact fact :
                 Streams.concat(
-                                BackupMarkHealthChecks.facts(record).stream(),
-                                heard,
-                                BackupFreshnessCache.of(record, now).stream(),
-                                MachineHealthChecks.facts(record).stream())
+                                BackupMarkHealthChecks.facts(queries).stream(),
+                                clientFacts,
+                                BackupFreshnessCache.facts(queries, now).stream(),
+                                MachineHealthChecks.facts(queries).stream())
                         .toList()) {
-            HealthChecks.of(List.of(fact), now.toEpochMilli() * 1000)
-                    .forEach(need -> troubles.putIfAbsent(need.subject(), need.what()));
+            HealthChecks.evaluate(List.of(fact), now.toEpochMilli() * 1000)
+                    .forEach(need -> problemsBySubject.putIfAbsent(need.subject(), need.what()));
         }
     }
 
     private record Point(long micros, boolean atBoth, long bytes) {}
 
-    HistoryView.Client of(
-            StateQueries.Client client, DailyOutcomeTotals.Line sums, Optional<Site> silent) {
+    HistoryView.Client summarize(
+            StateQueries.Client client,
+            DailyOutcomeTotals.Line sums,
+            Optional<Site> unreachableSite) {
         ClientResource view = client.view();
         Optional<ClientPieces> listed =
-                pieces.map(all ->
+                backupsByClient.map(all ->
                         all.getOrDefault(
                                 client.id().toString(), ClientPieces.getDefaultInstance()));
         Optional<Point> newest =
-                restorable.apply(client.id()).flatMap(began -> newest(client.id(), began, listed));
+                lastGoodBackupMicros
+                        .apply(client.id())
+                        .flatMap(began -> newestPoint(client.id(), began, listed));
         long points =
-                listed.map(l -> Math.max(0, l.getPieces() - gone.getOrDefault(client.id(), 0L)))
+                listed.map(l ->
+                                Math.max(
+                                        0,
+                                        l.getPieces() - lostCounts.getOrDefault(client.id(), 0L)))
                         .orElse(-1L);
         long alone =
-                forgottenProven
-                        ? atOneSite.getOrDefault(client.id(), 0L)
+                evictedProtected
+                        ? singleSiteCounts.getOrDefault(client.id(), 0L)
                         : points
-                                - made(client.id())
-                                        .filter(job -> !job.isExpired() && isAtBoth(job))
+                                - backupJobs(client.id())
+                                        .filter(job -> !job.isExpired() && isAtBothSites(job))
                                         .count();
         // Backups after the newest good one are incomplete, and do not count as restore points.
         List<JobRecord> later =
                 newest.stream()
                         .flatMap(good ->
-                                made(client.id())
+                                backupJobs(client.id())
                                         .takeWhile(job -> job.openedMicros() > good.micros()))
                         .filter(job ->
-                                !job.isExpired() && !job.isGoodBackup() && !lost.contains(job.id()))
+                                !job.isExpired()
+                                        && !job.isGoodBackup()
+                                        && !lostJobs.contains(job.id()))
                         .toList();
         if (points > later.size()) {
             points -= later.size();
-            alone -= later.stream().filter(job -> !isAtBoth(job)).count();
+            alone -= later.stream().filter(job -> !isAtBothSites(job)).count();
         }
-        RtoCompliance.Measured restore = restores.get(client.id());
+        RtoCompliance.Measured restore = measuredRestores.get(client.id());
         return new HistoryView.Client(
                 client.id(),
                 view.name(),
                 view.group(),
-                record.group(client).policy(),
+                queries.group(client).policy(),
                 view.critical(),
                 view.retired(),
                 newest.map(p -> Moment.of(p.micros())).orElse(null),
                 newest.filter(Point::atBoth).isPresent(),
-                troubles.get("client " + view.name()),
+                problemsBySubject.get("client " + view.name()),
                 points,
                 Math.clamp(alone, 0L, Math.max(0, points)),
                 newest.map(Point::bytes)
@@ -150,57 +159,59 @@ final class RestorePointFinder {
                 restore == null
                         ? null
                         : new HistoryView.Restore(
-                                restore.takes().toMillis() / 1e3, Moment.of(restore.atMicros())),
+                                restore.duration().toMillis() / 1e3, Moment.of(restore.atMicros())),
                 sums.last24h,
                 sums.last7d,
                 sums.total,
-                new String(sums.strip),
+                new String(sums.outcomeLetters),
                 listed.filter(l -> l.hasTotalBytes() || l.getPieces() == 0)
                         .map(ClientPieces::getTotalBytes)
                         .orElse(null),
-                silent.map(Site::word).orElse(null));
+                unreachableSite.map(Site::word).orElse(null));
     }
 
     /** Returns the client's jobs that produced a backup, newest first, excluding imports. */
-    private Stream<JobRecord> made(UUID client) {
-        return record.state().jobsOf(client).stream()
+    private Stream<JobRecord> backupJobs(UUID client) {
+        return queries.state().jobsOf(client).stream()
                 .filter(job -> job.row().isPresent() && !job.isImport());
     }
 
     /** @param began the start of the newest good backup, which may since have been evicted, expired or lost */
-    private Optional<Point> newest(UUID client, long began, Optional<ClientPieces> listed) {
-        if (made(client).noneMatch(job -> job.openedMicros() == began)) {
+    private Optional<Point> newestPoint(UUID client, long began, Optional<ClientPieces> listed) {
+        if (backupJobs(client).noneMatch(job -> job.openedMicros() == began)) {
             return listed.isEmpty()
-                    ? Optional.of(new Point(began, forgottenProven, -1))
-                    : forgotten(began, listed.get());
+                    ? Optional.of(new Point(began, evictedProtected, -1))
+                    : pointFromCatalog(began, listed.get());
         }
-        return made(client)
+        return backupJobs(client)
                 .filter(job ->
                         job.openedMicros() <= began
                                 && job.isGoodBackup()
                                 && !job.isExpired()
-                                && !lost.contains(job.id()))
+                                && !lostJobs.contains(job.id()))
                 .findFirst()
                 .map(job ->
-                        new Point(job.openedMicros(), isAtBoth(job), job.totals().sourceBytes()))
+                        new Point(
+                                job.openedMicros(), isAtBothSites(job), job.totals().sourceBytes()))
                 .or(() ->
                         listed.filter(l ->
-                                        made(client)
+                                        backupJobs(client)
                                                 .allMatch(job ->
                                                         job.openedMicros() > l.getNewestMicros()))
-                                .flatMap(l -> forgotten(began, l)));
+                                .flatMap(l -> pointFromCatalog(began, l)));
     }
 
-    private Optional<Point> forgotten(long began, ClientPieces listed) {
-        return StateQueries.uuid(listed.getNewestId())
+    private Optional<Point> pointFromCatalog(long began, ClientPieces listed) {
+        return StateQueries.parseUuid(listed.getNewestId())
                 .map(piece ->
                         new Point(
                                 Math.min(began, listed.getNewestMicros()),
-                                forgottenProven && record.state().expiry(piece).isEmpty(),
+                                evictedProtected && queries.state().expiry(piece).isEmpty(),
                                 listed.getNewestBytes()));
     }
 
-    private boolean isAtBoth(JobRecord job) {
-        return proven.test(job) && record.state().expiry(job.row().orElseThrow().piece()).isEmpty();
+    private boolean isAtBothSites(JobRecord job) {
+        return isProtected.test(job)
+                && queries.state().expiry(job.row().orElseThrow().piece()).isEmpty();
     }
 }

@@ -53,7 +53,7 @@ class JobQueriesTest {
                 .containsExactly(TestCluster.jobId(7));
         assertThat(rows().search(all, CRIT::equals, Map::of, cluster.now()).count("failed"))
                 .isZero();
-        assertThat(rows().failures(cluster.job(TestCluster.jobId(3)))).isEqualTo(3);
+        assertThat(rows().consecutiveFailures(cluster.job(TestCluster.jobId(3)))).isEqualTo(3);
     }
 
     @Test

@@ -15,35 +15,36 @@ import java.util.stream.Collectors;
  */
 final class AgentReportQuota {
     /** The limit for all jobs of one client together. A typical client uses almost none of it. */
-    static final int MOST_CHARS = 4 << 20;
+    static final int MAX_CHARS_PER_CLIENT = 4 << 20;
 
     /** Added to the log of a job whose report was truncated. */
-    static final String CUT =
+    static final String TRUNCATION_NOTICE =
             "This client's agent has exceeded its report quota, so this report is truncated";
 
-    private static final int FEW_CHARS = 200;
+    private static final int TRUNCATED_FIELD_CHARS = 200;
 
     private AgentReportQuota() {}
 
     static boolean isUsedUp(ClusterState state, UUID client) {
-        return state.jobsOf(client).stream().mapToLong(AgentReportQuota::chars).sum() > MOST_CHARS;
+        return state.jobsOf(client).stream().mapToLong(AgentReportQuota::reportLength).sum()
+                > MAX_CHARS_PER_CLIENT;
     }
 
-    private static long chars(JobRecord job) {
+    private static long reportLength(JobRecord job) {
         long chars = job.message().length();
         if (job.row().isPresent()) {
-            for (String field : MissingSourceDetector.FIELDS) {
+            for (String field : MissingSourceDetector.FIELD_KEYS) {
                 chars += job.row().get().optional().getOrDefault(field, "").length();
             }
         }
         return chars;
     }
 
-    /** Truncates {@link MissingSourceDetector#fields} for a client over its quota. An incomplete backup stays marked as such. */
-    static Map<String, String> few(JobRecord job, Map<String, String> fields) {
-        Map<String, String> few = new TreeMap<>(fields);
-        few.replaceAll((field, lines) -> {
-            if (lines.length() <= FEW_CHARS) {
+    /** Truncates {@link MissingSourceDetector#catalogFields} for a client over its quota. An incomplete backup stays marked as such. */
+    static Map<String, String> truncateFields(JobRecord job, Map<String, String> fields) {
+        Map<String, String> truncated = new TreeMap<>(fields);
+        truncated.replaceAll((field, lines) -> {
+            if (lines.length() <= TRUNCATED_FIELD_CHARS) {
                 return lines;
             }
             return field.equals(JobRecord.LACKS)
@@ -52,8 +53,9 @@ final class AgentReportQuota {
                                     lines.lines()
                                             .anyMatch(path -> ClientResource.isIn(path, source)))
                             .collect(Collectors.joining("\n"))
-                    : lines.substring(0, Math.max(0, lines.lastIndexOf('\n', FEW_CHARS)));
+                    : lines.substring(
+                            0, Math.max(0, lines.lastIndexOf('\n', TRUNCATED_FIELD_CHARS)));
         });
-        return few;
+        return truncated;
     }
 }

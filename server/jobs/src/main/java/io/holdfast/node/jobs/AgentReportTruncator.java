@@ -33,145 +33,151 @@ public final class AgentReportTruncator {
     private static final int MAX_VERSION_CHARS = 20;
 
     /** Matches the number of mount points that an agent reports at most. */
-    private static final int MAX_MOUNTED = 200;
+    private static final int MAX_MOUNT_POINTS = 200;
 
     /** Marks an agent's text, which appears among the server's messages and could suggest a command to run. */
-    private static final String SAYS = "Its agent says: ";
+    private static final String AGENT_PREFIX = "Its agent says: ";
 
     private AgentReportTruncator() {}
 
     /** Wraps an agent's refusal: keeps its message, but drops its advice, which could pass for ours, and its epoch. */
-    public static RemoteException refusal(StatusRuntimeException answer) {
-        RemoteException said = RpcErrors.of(answer);
-        String words = quoted(said.getMessage());
-        return switch (said) {
+    public static RemoteException wrapError(StatusRuntimeException cause) {
+        RemoteException error = RpcErrors.of(cause);
+        String message = quoted(error.getMessage());
+        return switch (error) {
             case RemoteException.Refused refused ->
-                    new RemoteException.Refused(refused.code(), words, "", null, answer);
+                    new RemoteException.Refused(refused.code(), message, "", null, cause);
             case RemoteException.Unavailable unavailable when unavailable.fromServer() ->
-                    new RemoteException.Unavailable(words, answer);
+                    new RemoteException.Unavailable(message, cause);
             case RemoteException.Unavailable _ ->
-                    new RemoteException.Unavailable(unheard(said), answer);
-            case RemoteException.Unknown _ -> new RemoteException.Unknown(unheard(said), answer);
+                    new RemoteException.Unavailable(noAnswerMessage(error), cause);
+            case RemoteException.Unknown _ ->
+                    new RemoteException.Unknown(noAnswerMessage(error), cause);
         };
     }
 
     /** Returns why connecting failed, if the result of {@link #wrapError} is a connection failure. */
     static Optional<String> connectFailure(RemoteException refusal) {
-        return refusal.getCause() instanceof StatusRuntimeException answer
-                        && RpcErrors.of(answer) instanceof RemoteException.Unavailable gone
+        return refusal.getCause() instanceof StatusRuntimeException cause
+                        && RpcErrors.of(cause) instanceof RemoteException.Unavailable gone
                         && !gone.fromServer()
-                ? Optional.of(line(gone.getMessage()))
+                ? Optional.of(truncateLine(gone.getMessage()))
                 : Optional.empty();
     }
 
     /** Describes a transport error. The text is quoted because the agent may have supplied it. */
-    private static String unheard(RemoteException said) {
-        return "No answer from its agent: \"" + line(said.getMessage()).replace('"', '\'') + '"';
+    private static String noAnswerMessage(RemoteException error) {
+        return "No answer from its agent: \""
+                + truncateLine(error.getMessage()).replace('"', '\'')
+                + '"';
     }
 
     /** Truncates a log line. A line without a path gets a prefix, or it could pass for a server message. */
-    static LogLine brief(LogLine line) {
-        return brief(line, SAYS);
+    static LogLine truncate(LogLine line) {
+        return truncate(line, AGENT_PREFIX);
     }
 
-    static LogLine brief(LogLine line, String speaker) {
-        String message = brief(line.getMessage());
+    static LogLine truncate(LogLine line, String prefix) {
+        String message = truncate(line.getMessage());
         return line.toBuilder()
-                .setPath(brief(line.getPath()))
-                .setMessage(line.getPath().isEmpty() ? speaker + message : message)
+                .setPath(truncate(line.getPath()))
+                .setMessage(line.getPath().isEmpty() ? prefix + message : message)
                 .build();
     }
 
-    static Progress brief(Progress progress) {
+    static Progress truncate(Progress progress) {
         return progress.toBuilder()
                 .clearRestoredBy()
-                .addAllRestoredBy(lines(progress.getRestoredByList(), MAX_LINE_CHARS))
-                .setFiles(count(progress.getFiles()))
-                .setBytesRead(count(progress.getBytesRead()))
-                .setBytesNew(count(progress.getBytesNew()))
-                .setBytesStored(count(progress.getBytesStored()))
+                .addAllRestoredBy(limitLines(progress.getRestoredByList(), MAX_LINE_CHARS))
+                .setFiles(clampCount(progress.getFiles()))
+                .setBytesRead(clampCount(progress.getBytesRead()))
+                .setBytesNew(clampCount(progress.getBytesNew()))
+                .setBytesStored(clampCount(progress.getBytesStored()))
                 .setPhase(
                         progress.getPhase().startsWith(JobView.Progress.WAITS)
                                 ? "" // only a node may report this phase
-                                : brief(progress.getPhase()))
+                                : truncate(progress.getPhase()))
                 .build();
     }
 
-    static Outcome brief(Outcome outcome) {
-        return brief(outcome, SAYS);
+    static Outcome truncate(Outcome outcome) {
+        return truncate(outcome, AGENT_PREFIX);
     }
 
-    static Outcome brief(Outcome outcome, String speaker) {
-        String message = brief(outcome.getMessage());
-        Outcome.Builder brief = outcome.toBuilder().clearSourceFiles().clearImported();
+    static Outcome truncate(Outcome outcome, String prefix) {
+        String message = truncate(outcome.getMessage());
+        Outcome.Builder truncated = outcome.toBuilder().clearSourceFiles().clearImported();
         // One count per source.
         outcome.getSourceFilesList().stream()
                 .limit(ClientResource.MOST_SOURCES)
                 .map(files -> Math.clamp(files, -2, MAX_COUNT))
-                .forEach(brief::addSourceFiles);
-        brief.clearUpToDate()
-                .addAllUpToDate(lines(outcome.getUpToDateList(), Identifier.MAX_CHARS))
+                .forEach(truncated::addSourceFiles);
+        truncated
+                .clearUpToDate()
+                .addAllUpToDate(limitLines(outcome.getUpToDateList(), Identifier.MAX_CHARS))
                 .clearMounted()
                 .addAllMounted(
                         outcome.getMountedList().stream()
-                                .limit(MAX_MOUNTED)
+                                .limit(MAX_MOUNT_POINTS)
                                 .filter(path -> LogSanitizer.of(path).equals(path))
                                 .toList())
                 .clearUnmounted()
-                .addAllUnmounted(outcome.getUnmountedList().stream().limit(MAX_MOUNTED).toList())
+                .addAllUnmounted(
+                        outcome.getUnmountedList().stream().limit(MAX_MOUNT_POINTS).toList())
                 .clearHalfRestored()
                 .addAllHalfRestored(
                         outcome.getHalfRestoredList().stream()
                                 .filter(path -> path.length() <= MAX_CHARS)
-                                .limit(MAX_MOUNTED)
+                                .limit(MAX_MOUNT_POINTS)
                                 .map(LogSanitizer::of)
                                 .toList());
-        return brief.setMessage(message.isEmpty() ? "" : speaker + message)
-                .setReason(line(outcome.getReason()))
-                .setTotals(brief(outcome.getTotals()))
-                .setSourceBytes(count(outcome.getSourceBytes()))
-                .setFilesTotal(count(outcome.getFilesTotal()))
-                .setFilesUnchanged(count(outcome.getFilesUnchanged()))
-                .setLeftOut(count(outcome.getLeftOut()))
-                .setWarnings(count(outcome.getWarnings()))
+        return truncated
+                .setMessage(message.isEmpty() ? "" : prefix + message)
+                .setReason(truncateLine(outcome.getReason()))
+                .setTotals(truncate(outcome.getTotals()))
+                .setSourceBytes(clampCount(outcome.getSourceBytes()))
+                .setFilesTotal(clampCount(outcome.getFilesTotal()))
+                .setFilesUnchanged(clampCount(outcome.getFilesUnchanged()))
+                .setLeftOut(clampCount(outcome.getLeftOut()))
+                .setWarnings(clampCount(outcome.getWarnings()))
                 .setMethods(LogSanitizer.of(outcome.getMethods(), MAX_METHODS_CHARS))
                 .setAgentVersion(LogSanitizer.of(outcome.getAgentVersion(), MAX_VERSION_CHARS))
                 .build();
     }
 
     /** At most one line for each source that a client may have. */
-    private static List<String> lines(List<String> said, int maxChars) {
-        return said.stream()
+    private static List<String> limitLines(List<String> lines, int maxChars) {
+        return lines.stream()
                 .filter(line -> line.length() <= maxChars)
                 .limit(ClientResource.MOST_SOURCES)
                 .toList();
     }
 
     /** Clamps a count to {@link #MAX_COUNT}. A negative value is an unsigned number that has overflowed. */
-    public static long count(long number) {
+    public static long clampCount(long number) {
         return number < 0 ? MAX_COUNT : Math.min(number, MAX_COUNT);
     }
 
-    private static String brief(String text) {
-        return brief(text, MAX_CHARS);
+    private static String truncate(String text) {
+        return truncate(text, MAX_CHARS);
     }
 
     /** Returns the text as one quoted line, attributed to the agent. */
     public static String quoted(@Nullable String text) {
-        return SAYS + '"' + line(text).replace('"', '\'') + '"';
+        return AGENT_PREFIX + '"' + truncateLine(text).replace('"', '\'') + '"';
     }
 
     /** Returns the text as one short line without control characters, which take six times the space in JSON. */
-    public static String line(@Nullable String text) {
-        return brief(String.valueOf(text), MAX_LINE_CHARS);
+    public static String truncateLine(@Nullable String text) {
+        return truncate(String.valueOf(text), MAX_LINE_CHARS);
     }
 
     /** Truncates to a single line: a second line could pass for a server message that suggests a command. */
-    private static String brief(String text, int most) {
-        if (text.length() <= most) {
+    private static String truncate(String text, int maxChars) {
+        if (text.length() <= maxChars) {
             return LogSanitizer.of(text);
         }
-        int end = Character.isHighSurrogate(text.charAt(most - 1)) ? most - 1 : most;
+        int end = Character.isHighSurrogate(text.charAt(maxChars - 1)) ? maxChars - 1 : maxChars;
         return LogSanitizer.of(text.substring(0, end) + "... (" + text.length() + " characters)");
     }
 }

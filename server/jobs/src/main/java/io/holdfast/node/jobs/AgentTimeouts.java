@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class AgentTimeouts {
     /** After this time, a job that was asked to stop is ended without its agent. Shorter than a switchover's wait for jobs. */
-    static final Duration STOP = Duration.ofSeconds(25);
+    static final Duration STOP_TIMEOUT = Duration.ofSeconds(25);
 
     /** An agent that has not reported for this long is assumed to have lost the job. */
-    static final Duration SILENCE = Duration.ofMinutes(10);
+    static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(10);
 
-    private long heard;
-    private boolean onTheLine;
-    private CancelRequest.@Nullable Reason reason;
-    private long asked;
+    private long lastContactNanos;
+    private boolean connected;
+    private CancelRequest.@Nullable Reason stopReason;
+    private long stopRequestedNanos;
 
-    AgentTimeouts(long now) {
-        heard = now;
+    AgentTimeouts(long nowNanos) {
+        lastContactNanos = nowNanos;
     }
 
     /**
@@ -32,56 +32,56 @@ final class AgentTimeouts {
      * @param state CANCELLED, CHECKPOINTED or FAILED
      * @param message shown to users
      */
-    record Verdict(JobState state, String why) {}
+    record Verdict(JobState state, String message) {}
 
     /** Restarts the silence timeout, because the agent has reported or is being called. */
-    synchronized void heard(long now) {
-        heard = now;
-        onTheLine = true;
+    synchronized void recordContact(long nowNanos) {
+        lastContactNanos = nowNanos;
+        connected = true;
     }
 
     /** Suspends the silence timeout while there is no connection to the agent. */
-    synchronized void hungUp() {
-        onTheLine = false;
+    synchronized void recordDisconnect() {
+        connected = false;
     }
 
     /** Starts the stop timeout at the first request. A cancellation overrides a checkpoint. */
-    synchronized void asked(CancelRequest.Reason why, long now) {
-        if (reason == null) {
-            asked = now;
+    synchronized void recordStopRequest(CancelRequest.Reason reason, long nowNanos) {
+        if (stopReason == null) {
+            stopRequestedNanos = nowNanos;
         }
-        if (reason != CancelRequest.Reason.ON_REQUEST) {
-            reason = why;
+        if (stopReason != CancelRequest.Reason.ON_REQUEST) {
+            stopReason = reason;
         }
     }
 
-    synchronized boolean wasAsked() {
-        return reason != null;
+    synchronized boolean isStopRequested() {
+        return stopReason != null;
     }
 
-    synchronized Optional<CancelRequest.Reason> reason() {
-        return Optional.ofNullable(reason);
+    synchronized Optional<CancelRequest.Reason> stopReason() {
+        return Optional.ofNullable(stopReason);
     }
 
     /** Returns the job's outcome if a timeout has expired. */
-    synchronized Optional<Verdict> verdict(long now) {
-        if (reason != null && now - asked > STOP.toNanos()) {
+    synchronized Optional<Verdict> verdictIfExpired(long nowNanos) {
+        if (stopReason != null && nowNanos - stopRequestedNanos > STOP_TIMEOUT.toNanos()) {
             return Optional.of(
                     new Verdict(
-                            reason == CancelRequest.Reason.CHECKPOINT
+                            stopReason == CancelRequest.Reason.CHECKPOINT
                                     ? JobState.CHECKPOINTED
                                     : JobState.CANCELLED,
                             "The agent did not confirm within "
-                                    + STOP.toSeconds()
+                                    + STOP_TIMEOUT.toSeconds()
                                     + " s that it has stopped: it may still be running."
                                     + " Its further results for this job are ignored"));
         }
-        if (onTheLine && now - heard > SILENCE.toNanos()) {
+        if (connected && nowNanos - lastContactNanos > SILENCE_TIMEOUT.toNanos()) {
             return Optional.of(
                     new Verdict(
                             JobState.FAILED,
                             "The agent has not reported for "
-                                    + SILENCE.toMinutes()
+                                    + SILENCE_TIMEOUT.toMinutes()
                                     + " min. Check its machine and its log, then run the job again"));
         }
         return Optional.empty();

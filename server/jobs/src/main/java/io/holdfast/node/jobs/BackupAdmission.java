@@ -35,33 +35,33 @@ final class BackupAdmission {
             UUID client,
             boolean critical,
             String owner,
-            long turnMicros,
+            long lastStartMicros,
             Map<String, Integer> lanes,
             boolean overdue) {
         Backup(
                 UUID client,
                 boolean critical,
                 String owner,
-                long turnMicros,
+                long lastStartMicros,
                 Map<String, Integer> lanes) {
-            this(client, critical, owner, turnMicros, lanes, false);
+            this(client, critical, owner, lastStartMicros, lanes, false);
         }
 
         Backup asOverdue() {
-            return new Backup(client, critical, owner, turnMicros, lanes, true);
+            return new Backup(client, critical, owner, lastStartMicros, lanes, true);
         }
     }
 
-    private final Map<String, Integer> inLane = new HashMap<>();
-    private final Map<String, Integer> ofOwner = new HashMap<>();
-    private final Map<String, Long> served;
-    private final Map<String, Integer> free;
-    private long lastServed;
+    private final Map<String, Integer> runningByLane = new HashMap<>();
+    private final Map<String, Integer> runningByOwner = new HashMap<>();
+    private final Map<String, Long> servedOrder;
+    private final Map<String, Integer> freeSlotsByLane;
+    private long lastServedOrder;
 
-    private BackupAdmission(Map<String, Long> served, Map<String, Integer> free) {
-        this.free = new HashMap<>(free);
-        this.served = new HashMap<>(served);
-        this.lastServed = served.values().stream().reduce(0L, Math::max);
+    private BackupAdmission(Map<String, Long> servedOrder, Map<String, Integer> freeSlotsByLane) {
+        this.freeSlotsByLane = new HashMap<>(freeSlotsByLane);
+        this.servedOrder = new HashMap<>(servedOrder);
+        this.lastServedOrder = servedOrder.values().stream().reduce(0L, Math::max);
     }
 
     /**
@@ -71,67 +71,70 @@ final class BackupAdmission {
      * @param maxStarts how many backups may start in total
      * @param freeSlotsByLane for some lanes, how many backups may start there, regardless of those running
      */
-    static List<Backup> next(
+    static List<Backup> selectToStart(
             List<Backup> waiting,
             List<Backup> running,
-            Map<String, Long> served,
-            int places,
-            Map<String, Integer> free) {
-        BackupAdmission order = new BackupAdmission(served, free);
-        running.forEach(order::count);
+            Map<String, Long> servedOrder,
+            int maxStarts,
+            Map<String, Integer> freeSlotsByLane) {
+        BackupAdmission admission = new BackupAdmission(servedOrder, freeSlotsByLane);
+        running.forEach(admission::countAsRunning);
         running.stream()
                 .filter(Backup::overdue)
                 .flatMap(backup -> backup.lanes().keySet().stream())
                 .distinct()
-                .forEach(lane -> order.inLane.merge(lane, -1, Integer::sum));
+                .forEach(lane -> admission.runningByLane.merge(lane, -1, Integer::sum));
         List<Backup> left = new ArrayList<>(waiting);
-        List<Backup> begin = new ArrayList<>();
-        while (begin.size() < places) {
-            Optional<Backup> best = order.best(left);
+        List<Backup> selected = new ArrayList<>();
+        while (selected.size() < maxStarts) {
+            Optional<Backup> best = admission.bestCandidate(left);
             if (best.isEmpty()) {
                 break;
             }
             left.removeIf(backup -> backup.client().equals(best.get().client()));
-            begin.add(best.get());
-            order.count(best.get());
+            selected.add(best.get());
+            admission.countAsRunning(best.get());
             best.get()
                     .lanes()
                     .keySet()
-                    .forEach(lane -> order.free.computeIfPresent(lane, (_, count) -> count - 1));
-            order.served.put(best.get().owner(), ++order.lastServed);
+                    .forEach(lane ->
+                            admission.freeSlotsByLane.computeIfPresent(
+                                    lane, (_, count) -> count - 1));
+            admission.servedOrder.put(best.get().owner(), ++admission.lastServedOrder);
         }
-        return begin;
+        return selected;
     }
 
-    private void count(Backup backup) {
-        backup.lanes().keySet().forEach(lane -> inLane.merge(lane, 1, Integer::sum));
-        ofOwner.merge(backup.owner(), 1, Integer::sum);
+    private void countAsRunning(Backup backup) {
+        backup.lanes().keySet().forEach(lane -> runningByLane.merge(lane, 1, Integer::sum));
+        runningByOwner.merge(backup.owner(), 1, Integer::sum);
     }
 
-    private Optional<Backup> best(List<Backup> waiting) {
+    private Optional<Backup> bestCandidate(List<Backup> waiting) {
         Comparator<Backup> fair =
-                Comparator.comparingInt((Backup b) -> ofOwner.getOrDefault(b.owner(), 0))
-                        .thenComparingLong(b -> served.getOrDefault(b.owner(), 0L))
-                        .thenComparingLong(Backup::turnMicros)
+                Comparator.comparingInt((Backup b) -> runningByOwner.getOrDefault(b.owner(), 0))
+                        .thenComparingLong(b -> servedOrder.getOrDefault(b.owner(), 0L))
+                        .thenComparingLong(Backup::lastStartMicros)
                         .thenComparing(Backup::client);
         List<Backup> critical = waiting.stream().filter(Backup::critical).toList();
-        return first(critical, fair, Map.of())
+        return firstThatFits(critical, fair, Map.of())
                 .or(() -> {
-                    Map<String, Integer> kept = new HashMap<>();
+                    Map<String, Integer> reducedLimits = new HashMap<>();
                     critical.forEach(b ->
                             b.lanes()
-                                    .forEach(
-                                            (lane, most) -> kept.merge(lane, most - 1, Math::min)));
-                    return first(waiting, fair, kept);
+                                    .forEach((lane, limit) ->
+                                            reducedLimits.merge(lane, limit - 1, Math::min)));
+                    return firstThatFits(waiting, fair, reducedLimits);
                 });
     }
 
     /** Checks lanes only for a backup that ranks before the best so far, because thousands may be waiting. */
-    private Optional<Backup> first(
-            List<Backup> among, Comparator<Backup> order, Map<String, Integer> kept) {
+    private Optional<Backup> firstThatFits(
+            List<Backup> candidates, Comparator<Backup> order, Map<String, Integer> reducedLimits) {
         Backup first = null;
-        for (Backup backup : among) {
-            if ((first == null || order.compare(backup, first) < 0) && fits(backup, kept)) {
+        for (Backup backup : candidates) {
+            if ((first == null || order.compare(backup, first) < 0)
+                    && fitsLanes(backup, reducedLimits)) {
                 first = backup;
             }
         }
@@ -139,12 +142,14 @@ final class BackupAdmission {
     }
 
     /** @param reducedLimits the limits of lanes in which a slot is reserved for a critical client */
-    private boolean fits(Backup backup, Map<String, Integer> kept) {
+    private boolean fitsLanes(Backup backup, Map<String, Integer> reducedLimits) {
         for (Map.Entry<String, Integer> lane : backup.lanes().entrySet()) {
-            int most =
-                    Math.min(lane.getValue(), kept.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
-            if (inLane.getOrDefault(lane.getKey(), 0) >= most
-                    || free.getOrDefault(lane.getKey(), 1) <= 0) {
+            int limit =
+                    Math.min(
+                            lane.getValue(),
+                            reducedLimits.getOrDefault(lane.getKey(), Integer.MAX_VALUE));
+            if (runningByLane.getOrDefault(lane.getKey(), 0) >= limit
+                    || freeSlotsByLane.getOrDefault(lane.getKey(), 1) <= 0) {
                 return false;
             }
         }

@@ -21,44 +21,46 @@ import org.slf4j.LoggerFactory;
 public final class BackupResumer {
     private static final Logger LOG = LoggerFactory.getLogger(BackupResumer.class);
 
-    private final ClusterStateStore log;
-    private final JobRunner jobs;
-    private final BiConsumer<StateQueries, Client> mayBegin;
-    private final Map<UUID, String> told = new ConcurrentHashMap<>();
+    private final ClusterStateStore stateStore;
+    private final JobRunner jobRunner;
+    private final BiConsumer<StateQueries, Client> ackPolicyCheck;
+    private final Map<UUID, String> loggedErrorsByJob = new ConcurrentHashMap<>();
 
     /** @param ackPolicyCheck throws an ApiException if the ack policy currently forbids a client's backup */
     public BackupResumer(
-            ClusterStateStore log, JobRunner jobs, BiConsumer<StateQueries, Client> mayBegin) {
-        this.log = log;
-        this.jobs = jobs;
-        this.mayBegin = mayBegin;
+            ClusterStateStore stateStore,
+            JobRunner jobRunner,
+            BiConsumer<StateQueries, Client> ackPolicyCheck) {
+        this.stateStore = stateStore;
+        this.jobRunner = jobRunner;
+        this.ackPolicyCheck = ackPolicyCheck;
     }
 
     /** Resumes the backups that are due, ends timed-out jobs, and follows open jobs that this node does not track yet. */
-    public void round() {
-        jobs.followAll();
-        jobs.endOverdue(System.nanoTime());
-        ClusterState state = log.state();
-        StateQueries lookup = StateQueries.in(state);
-        for (JobRecord job : JobDrainPlanner.due(state)) {
+    public void runOnce() {
+        jobRunner.followAll();
+        jobRunner.endTimedOutJobs(System.nanoTime());
+        ClusterState state = stateStore.state();
+        StateQueries queries = StateQueries.of(state);
+        for (JobRecord job : JobDrainPlanner.resumableBackups(state)) {
             try {
-                open(lookup, job, lookup.client(job.client()).orElseThrow());
+                openSuccessor(queries, job, queries.client(job.client()).orElseThrow());
             } catch (ApiException e) {
                 String why = String.valueOf(e.getMessage());
-                if (!why.equals(told.put(job.id(), why))) {
+                if (!why.equals(loggedErrorsByJob.put(job.id(), why))) {
                     LOG.warn("Job {} is not resumed yet: {}", job.id(), why);
                 }
             }
         }
     }
 
-    private void open(StateQueries lookup, JobRecord job, Client client) {
-        mayBegin.accept(lookup, client);
-        StateCommand.JobOpened next = JobDrainPlanner.successor(lookup, job, client);
+    private void openSuccessor(StateQueries queries, JobRecord job, Client client) {
+        ackPolicyCheck.accept(queries, client);
+        StateCommand.JobOpened next = JobDrainPlanner.successor(queries, job, client);
         UUID id = next.job().id();
-        log.submit(next, id);
-        told.remove(job.id());
+        stateStore.submit(next, id);
+        loggedErrorsByJob.remove(job.id());
         LOG.info("Job {} continues as job {}", job.id(), id);
-        jobs.follow(id);
+        jobRunner.follow(id);
     }
 }

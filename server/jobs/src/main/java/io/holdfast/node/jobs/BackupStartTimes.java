@@ -24,62 +24,63 @@ import org.jspecify.annotations.Nullable;
  * by limits.
  */
 public final class BackupStartTimes {
-    private final StateQueries lookup;
+    private final StateQueries queries;
     private final Instant now;
-    private final Map<String, Optional<Plan>> plans = new HashMap<>();
-    private final Map<List<?>, Optional<Instant>> starts = new HashMap<>();
+    private final Map<String, Optional<Plan>> plansByGroup = new HashMap<>();
+    private final Map<List<?>, Optional<Instant>> latestStartCache = new HashMap<>();
 
     /** The cluster state has all jobs from this id on. Empty if it has dropped none. */
-    private final Optional<UUID> keptFrom;
+    private final Optional<UUID> oldestRetainedJob;
 
     private @Nullable Long lastActiveMicros;
 
     /** A group's schedule, the start of its currently open window, and its next start. */
-    private record Plan(ScheduleResource schedule, Optional<Instant> open, Instant next) {}
+    private record Plan(
+            ScheduleResource schedule, Optional<Instant> windowStart, Instant nextStart) {}
 
-    public BackupStartTimes(StateQueries lookup, Instant now) {
-        this.lookup = lookup;
+    public BackupStartTimes(StateQueries queries, Instant now) {
+        this.queries = queries;
         this.now = now;
-        this.keptFrom = lookup.state().keepsJobsFrom().map(JobRecord::id);
+        this.oldestRetainedJob = queries.state().keepsJobsFrom().map(JobRecord::id);
     }
 
     private Optional<Plan> plan(Client client) {
-        return plans.computeIfAbsent(
+        return plansByGroup.computeIfAbsent(
                 client.view().group(),
                 _ ->
-                        JobScheduler.schedule(lookup, client)
+                        JobScheduler.backupScheduleOf(queries, client)
                                 .map(s ->
                                         new Plan(
                                                 s,
                                                 s.window()
-                                                        .flatMap(_ -> newest(s, now))
+                                                        .flatMap(_ -> latestStart(s, now))
                                                         .filter(opened ->
-                                                                now.isBefore(closes(s, opened))),
+                                                                now.isBefore(windowEnd(s, opened))),
                                                 s.cron().next(now.atZone(s.zone())).toInstant())));
     }
 
-    private Optional<Instant> newest(ScheduleResource schedule, Instant until) {
-        return starts.computeIfAbsent(
+    private Optional<Instant> latestStart(ScheduleResource schedule, Instant until) {
+        return latestStartCache.computeIfAbsent(
                 List.of(schedule.name(), until),
-                _ -> JobScheduler.newest(schedule, Instant.EPOCH, until));
+                _ -> JobScheduler.latestStart(schedule, Instant.EPOCH, until));
     }
 
-    Optional<Instant> newest(Client client) {
-        return plan(client).flatMap(plan -> newest(plan.schedule(), now));
+    Optional<Instant> latestStart(Client client) {
+        return plan(client).flatMap(plan -> latestStart(plan.schedule(), now));
     }
 
-    Optional<Instant> open(Client client) {
-        return plan(client).flatMap(Plan::open);
+    Optional<Instant> openWindowStart(Client client) {
+        return plan(client).flatMap(Plan::windowStart);
     }
 
     /** Returns the start of the open window, if the client's backup has not been started in it yet. */
-    Optional<Instant> owed(Client client) {
-        return open(client)
-                .filter(opened -> opened.isAfter(added(client)) && !wasStarted(client, opened));
+    Optional<Instant> pendingWindowStart(Client client) {
+        return openWindowStart(client)
+                .filter(opened -> opened.isAfter(addedAt(client)) && !wasStarted(client, opened));
     }
 
     /** Returns when a client was added, taken from the timestamp in its id. */
-    static Instant added(Client client) {
+    static Instant addedAt(Client client) {
         return Instant.ofEpochMilli(
                 client.id().version() == 7 ? Uuid7.epochMillis(client.id()) : 0);
     }
@@ -87,58 +88,60 @@ public final class BackupStartTimes {
     /** Whether a job was opened for a scheduled start. If that job may have been dropped, a good backup since the start counts. */
     boolean wasStarted(Client client, Instant start) {
         UUID job = JobScheduler.jobId(client.id(), start.toEpochMilli());
-        return lookup.state().job(job).isPresent()
-                || (keptFrom.filter(first -> job.compareTo(first) < 0).isPresent()
-                        && lookup.state().backedMicros(client.id()).orElse(0L)
+        return queries.state().job(job).isPresent()
+                || (oldestRetainedJob.filter(first -> job.compareTo(first) < 0).isPresent()
+                        && queries.state().backedMicros(client.id()).orElse(0L)
                                 >= start.toEpochMilli() * 1000);
     }
 
     /** Returns the earliest time at which a client's backup may begin for one start of its schedule. */
-    static Instant turn(ScheduleResource schedule, UUID client, boolean critical, Instant start) {
+    static Instant dueTime(
+            ScheduleResource schedule, UUID client, boolean critical, Instant start) {
         if (schedule.window().isEmpty() || critical) {
             return start;
         }
         long spread =
-                Math.max(1, Duration.between(start, closes(schedule, start)).toSeconds() * 3 / 4);
+                Math.max(
+                        1, Duration.between(start, windowEnd(schedule, start)).toSeconds() * 3 / 4);
         long hash =
                 UUID.nameUUIDFromBytes(client.toString().getBytes(StandardCharsets.UTF_8))
                         .getLeastSignificantBits();
         return start.plusSeconds(Math.floorMod(hash, spread));
     }
 
-    private static Instant closes(ScheduleResource schedule, Instant opened) {
+    private static Instant windowEnd(ScheduleResource schedule, Instant opened) {
         return schedule.window().orElseThrow().end(opened.atZone(schedule.zone())).toInstant();
     }
 
     /** The earliest moment of a client's next scheduled backup. */
-    public Optional<Instant> next(Client client) {
+    public Optional<Instant> nextDueTime(Client client) {
         return plan(client)
                 .map(plan ->
-                        turn(
+                        dueTime(
                                 plan.schedule(),
                                 client.id(),
                                 client.view().critical() || client.view().roaming(),
-                                owed(client).orElse(plan.next())))
+                                pendingWindowStart(client).orElse(plan.nextStart())))
                 .map(turn -> turn.isBefore(now) ? now : turn);
     }
 
     /** Returns the latest start, at least {@code grace} ago, for which a client should have a backup and is no longer queued. */
-    public Optional<Instant> judged(Client client, Duration late) {
+    public Optional<Instant> latestExpectedStart(Client client, Duration grace) {
         return plan(client)
                 .flatMap(plan ->
-                        newest(plan.schedule(), now.minus(late))
+                        latestStart(plan.schedule(), now.minus(grace))
                                 .flatMap(start ->
-                                        waits(client, plan, start, late)
-                                                ? newest(plan.schedule(), start.minusMillis(1))
+                                        isStillQueued(client, plan, start, grace)
+                                                ? latestStart(plan.schedule(), start.minusMillis(1))
                                                 : Optional.of(start)));
     }
 
-    private boolean waits(Client client, Plan plan, Instant start, Duration late) {
+    private boolean isStillQueued(Client client, Plan plan, Instant start, Duration grace) {
         boolean mayWait =
                 plan.schedule().window().isPresent()
-                        ? plan.open().equals(Optional.of(start))
-                        : lastActiveMicros() > now.minus(late).toEpochMilli() * 1000
-                                && lookup.state().jobsOf(client.id()).stream()
+                        ? plan.windowStart().equals(Optional.of(start))
+                        : lastActiveMicros() > now.minus(grace).toEpochMilli() * 1000
+                                && queries.state().jobsOf(client.id()).stream()
                                         .limit(1)
                                         .noneMatch(job -> job.state() == JobState.OPEN);
         return mayWait && !wasStarted(client, start);
@@ -148,8 +151,8 @@ public final class BackupStartTimes {
     private long lastActiveMicros() {
         if (lastActiveMicros == null) {
             lastActiveMicros =
-                    lookup.state().jobs().stream()
-                            .filter(job -> JobScheduler.isOfSchedule(job.id(), job.client()))
+                    queries.state().jobs().stream()
+                            .filter(job -> JobScheduler.isScheduledJob(job.id(), job.client()))
                             .mapToLong(job ->
                                     job.state() == JobState.OPEN
                                             ? Long.MAX_VALUE
@@ -163,11 +166,13 @@ public final class BackupStartTimes {
      * Returns the deadline for beginning the backups of a start: when its window closes, or the next start replaces it in the
      * queue.
      */
-    public static Instant over(StateQueries lookup, ScheduleResource schedule, Instant start) {
+    public static Instant startDeadline(
+            StateQueries queries, ScheduleResource schedule, Instant start) {
         if (schedule.window().isPresent()) {
-            return closes(schedule, start);
+            return windowEnd(schedule, start);
         }
-        return schedule.holdsBack() || lookup.clients().size() > StorageCapacity.UNKNOWN.scheduled()
+        return schedule.holdsBack()
+                        || queries.clients().size() > StorageCapacity.UNKNOWN.maxScheduledBackups()
                 ? schedule.cron().next(start.atZone(schedule.zone())).toInstant()
                 : start;
     }

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BasePieceLookup {
     private static final Logger LOG = LoggerFactory.getLogger(BasePieceLookup.class);
-    private static final int MOST = 8;
+    private static final int MAX_BASE_PIECES = 8;
 
     private BasePieceLookup() {}
 
@@ -31,22 +31,25 @@ final class BasePieceLookup {
      * Adds the client's newest pieces from the catalogs to a ticket, if the cluster state has dropped all its good backups.
      * Blocks.
      */
-    static TicketBody.Builder into(
-            TicketBody.Builder ticket, StateQueries lookup, NodeRpcClients peers, UUID client) {
-        ClusterState state = lookup.state();
+    static TicketBody.Builder addBasePieces(
+            TicketBody.Builder ticket,
+            StateQueries queries,
+            NodeRpcClients rpcClients,
+            UUID client) {
+        ClusterState state = queries.state();
         if (state.backedMicros(client).isEmpty()
                 || state.jobsOf(client).stream().anyMatch(JobRecord::isGoodBackup)) {
             return ticket;
         }
         try {
             List<ChunkId> headers =
-                    new MergedCatalogReader(peers, lookup, state.epoch().site())
+                    new MergedCatalogReader(rpcClients, queries, state.epoch().site())
                             .history(client)
                             .filter(row ->
                                     state.expiry(row.piece()).isEmpty()
                                             && BackupQuery.UNDATED.matches(
                                                     BackupFacts.of(row.record())))
-                            .limit(MOST)
+                            .limit(MAX_BASE_PIECES)
                             .map(CatalogRow::header)
                             .toList();
             return ticket.setPieces(ticket.getPieces().concat(WireCodec.bytes(headers)));

@@ -23,30 +23,31 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
      * Returns the client's quota in bytes, or else its policy's; empty if unlimited. Devices have none, as their backups are
      * small.
      */
-    public static Optional<Long> limit(StateQueries lookup, Client client) {
+    public static Optional<Long> limit(StateQueries queries, Client client) {
         return client.view()
                 .rules()
                 .quota()
-                .or(() -> lookup.policy(client).quota())
+                .or(() -> queries.policy(client).quota())
                 .filter(bytes -> bytes != PolicyResource.NO_QUOTA && !client.view().isDevice());
     }
 
     /** Returns a client's quota and usage at the given time; empty if it has no quota. */
     public static Optional<ClientUploadQuota> of(
-            StateQueries lookup, Client client, long nowMicros) {
+            StateQueries queries, Client client, long nowMicros) {
         long since = nowMicros - PERIOD.toMillis() * 1000;
-        return limit(lookup, client)
+        return limit(queries, client)
                 .map(limit ->
                         new ClientUploadQuota(
                                 limit,
-                                lookup.state().jobsOf(client.id()).stream()
+                                queries.state().jobsOf(client.id()).stream()
                                         .filter(job -> job.isBackup() && job.endedMicros() > since)
                                         .mapToLong(job -> job.totals().bytesStored())
                                         .reduce(
                                                 0,
                                                 (sum, more) ->
-                                                        AgentReportTruncator.count(sum + more)),
-                                lookup.state()
+                                                        AgentReportTruncator.clampCount(
+                                                                sum + more)),
+                                queries.state()
                                         .keepsJobsFrom()
                                         .map(JobRecord::openedMicros)
                                         .filter(kept -> kept > since)
@@ -58,7 +59,7 @@ public record ClientUploadQuota(long limit, long sent, long sinceMicros) {
      *
      * @throws ApiException if the quota is used up
      */
-    long left(String client) {
+    long remainingBytes(String client) {
         if (sent >= limit) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,

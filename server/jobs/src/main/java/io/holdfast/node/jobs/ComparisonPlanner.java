@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Chooses the earlier backups with which an agent compares a new one, where the client has two machines. Blocks on the catalogs. */
-record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord backup) {
+record ComparisonPlanner(StateQueries queries, NodeRpcClients rpcClients, JobRecord backup) {
     private static final Logger LOG = LoggerFactory.getLogger(ComparisonPlanner.class);
 
     /** Bounds the pieces that are added to a ticket. */
@@ -32,22 +32,23 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
         if (!backup.isLiveBackup()) {
             return;
         }
-        List<String> unconfirmed = JobMachine.unconfirmed(lookup, backup);
+        List<String> unconfirmed = JobMachine.unconfirmedSources(queries, backup);
         List<JobRecord> known =
-                JobPlanner.known(lookup.state(), backup)
+                JobPlanner.baseJobs(queries.state(), backup)
                         .filter(job -> job.row().isPresent())
                         .toList();
         List<JobRecord> ownSinceTakeover =
                 known.stream()
                         .filter(job ->
                                 job.epoch().equals(backup.epoch())
-                                        && JobMachine.isOther(job) == JobMachine.isOther(backup))
+                                        && JobMachine.isOnOtherMachine(job)
+                                                == JobMachine.isOnOtherMachine(backup))
                         .toList();
         // The differences between two machines are no sign of ransomware.
         Stream<JobRecord> confirmed =
                 known.stream()
-                        .filter(job -> !BackupFactsReader.isUnconfirmed(lookup.state(), job))
-                        .sorted(Comparator.comparingLong(JobMachine::timeMicros).reversed());
+                        .filter(job -> !BackupFactsReader.isUnconfirmed(queries.state(), job))
+                        .sorted(Comparator.comparingLong(JobMachine::backupTimeMicros).reversed());
         order.setPredecessors(
                 WireCodec.bytes(
                         Stream.concat(
@@ -58,7 +59,7 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
                                 .map(job -> job.pieceHeader().orElseThrow())
                                 .distinct()
                                 .toList()));
-        if (JobMachine.isOther(backup) || unconfirmed.isEmpty()) {
+        if (JobMachine.isOnOtherMachine(backup) || unconfirmed.isEmpty()) {
             return;
         }
         Set<ChunkId> pieces = new LinkedHashSet<>();
@@ -84,12 +85,13 @@ record ComparisonPlanner(StateQueries lookup, NodeRpcClients peers, JobRecord ba
 
     /** Ignores backups from before the takeover while a backup of the other machine runs, since that may hold newer data. */
     private List<ConfirmedBackups.Baseline> baselines(List<String> sources) {
-        boolean otherRuns = OtherMachineBackups.isRunning(lookup.state(), backup.client());
-        Site machine = JobMachine.of(backup, JobPlanner.clientOf(lookup, backup).view());
+        boolean otherRuns = OtherMachineBackups.isRunning(queries.state(), backup.client());
+        Site machine = JobMachine.siteOf(backup, JobPlanner.clientOf(queries, backup).view());
         try {
-            ConfirmedBackups confirmed = ConfirmedBackups.read(lookup, peers, backup.client());
+            ConfirmedBackups confirmed =
+                    ConfirmedBackups.read(queries, rpcClients, backup.client());
             return sources.stream()
-                    .flatMap(source -> confirmed.contesting(source, machine).stream())
+                    .flatMap(source -> confirmed.otherMachineBaselines(source, machine).stream())
                     .filter(last ->
                             !otherRuns
                                     || backup.epoch()

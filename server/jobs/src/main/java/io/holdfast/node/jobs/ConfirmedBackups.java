@@ -45,18 +45,18 @@ final class ConfirmedBackups {
      *
      * @throws ApiException if no catalog can tell
      */
-    static ConfirmedBackups read(StateQueries lookup, NodeRpcClients peers, UUID client) {
+    static ConfirmedBackups read(StateQueries queries, NodeRpcClients rpcClients, UUID client) {
         MergedCatalogReader catalogs =
-                new MergedCatalogReader(peers, lookup, lookup.state().epoch().site());
+                new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site());
         return new ConfirmedBackups(
-                lookup.state(),
+                queries.state(),
                 Stream.concat(
                         catalogs.history(client),
-                        catalogs.recorded(CatalogFilter.all().ofClient(client))));
+                        catalogs.rowsFromClusterState(CatalogFilter.all().ofClient(client))));
     }
 
     /** Returns the parts of a source whose last confirmed backup came from the client's other machine. */
-    List<Baseline> contesting(String source, Site machine) {
+    List<Baseline> otherMachineBaselines(String source, Site machine) {
         return baselines(source).values().stream()
                 .filter(last -> !last.facts().isOf(machine))
                 .toList();

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Delivers a client's dedup domain move to its agents, and checks their responses. Stateless. */
 public final class DedupDomainMoveSender {
-    private static final Duration ANSWER = Duration.ofSeconds(10);
+    private static final Duration RPC_TIMEOUT = Duration.ofSeconds(10);
 
     private DedupDomainMoveSender() {}
 
@@ -40,19 +40,19 @@ public final class DedupDomainMoveSender {
     }
 
     /** Returns the client's newest move, if it is not withheld and leads to the client's configured domain. */
-    public static Optional<DomainMove> of(StateQueries lookup, Resource client) {
+    public static Optional<DomainMove> deliverableMove(StateQueries queries, Resource client) {
         return DedupDomainMoveFields.move(client)
-                .filter(_ -> !waitsForDr(lookup.state(), client))
+                .filter(_ -> !waitsForDr(queries.state(), client))
                 .filter(move ->
-                        lookup.client(client.id())
-                                .map(known -> WireCodec.bytes(lookup.key(known).domain()))
+                        queries.client(client.id())
+                                .map(known -> WireCodec.bytes(queries.domainKey(known).domain()))
                                 .equals(
                                         Optional.of(
                                                 DomainMoveOrderCrypto.terms(move).getDomain())));
     }
 
     /** Returns an error with advice if the reply shows that the agent still has the old domain's key; empty if it has moved. */
-    public static Optional<ApiException> failure(
+    public static Optional<ApiException> failureOf(
             Resource client, Site site, DomainMove move, TellReply reply) {
         String enrol = "holdfast client enrol " + client.name() + " --site " + site.word();
         String behind =
@@ -77,7 +77,7 @@ public final class DedupDomainMoveSender {
                 : Optional.of(
                         new ApiException(
                                 ApiException.Kind.REFUSED,
-                                behind + AgentReportTruncator.line(reply.getMoveRefused()),
+                                behind + AgentReportTruncator.truncateLine(reply.getMoveRefused()),
                                 "Give it the key with: " + enrol));
     }
 
@@ -86,20 +86,20 @@ public final class DedupDomainMoveSender {
      *
      * @throws ApiException if the agent cannot apply it
      */
-    static void before(JobRecord job, StateQueries lookup, NodeRpcClients peers)
+    static void deliverBeforeBackup(JobRecord job, StateQueries queries, NodeRpcClients rpcClients)
             throws RemoteException {
         Optional<Resource> client =
-                lookup.state()
+                queries.state()
                         .resource(job.client())
                         .map(r -> r.resource())
                         .filter(_ -> job.isBackup());
-        if (client.isPresent() && waitsForDr(lookup.state(), client.get())) {
+        if (client.isPresent() && waitsForDr(queries.state(), client.get())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Client " + client.get().name() + " makes no backup until DR has its new key",
                     "Bring DR back, or accept the risk: holdfast key release");
         }
-        Optional<DomainMove> move = client.flatMap(resource -> of(lookup, resource));
+        Optional<DomainMove> move = client.flatMap(resource -> deliverableMove(queries, resource));
         if (move.isEmpty()) {
             return;
         }
@@ -107,19 +107,20 @@ public final class DedupDomainMoveSender {
         try {
             reply =
                     CertificatesGrpc.newBlockingStub(
-                                    peers.agent(JobPlanner.agentOf(lookup, job), job.client())
+                                    rpcClients
+                                            .agent(JobPlanner.agentOf(queries, job), job.client())
                                             .getChannel())
                             .withMaxInboundMessageSize(CertificateChainParser.MAX_ANSWER)
-                            .withDeadlineAfter(ANSWER.toMillis(), TimeUnit.MILLISECONDS)
+                            .withDeadlineAfter(RPC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .tell(TellRequest.newBuilder().setMove(move.get()).build());
         } catch (StatusRuntimeException e) {
-            throw AgentReportTruncator.refusal(e);
+            throw AgentReportTruncator.wrapError(e);
         }
         Site site =
                 ClientResource.of(client.orElseThrow()).drAddress().isPresent()
-                        ? lookup.state().epoch().site()
+                        ? queries.state().epoch().site()
                         : Site.LOCAL;
-        Optional<ApiException> failure = failure(client.orElseThrow(), site, move.get(), reply);
+        Optional<ApiException> failure = failureOf(client.orElseThrow(), site, move.get(), reply);
         if (failure.isPresent()) {
             throw failure.get();
         }

@@ -28,27 +28,28 @@ interface DeviceConnection extends AutoCloseable {
 
     interface Factory {
         /** Returns a connection to an address, whose peer must authenticate as the client. Connects on the first call. */
-        DeviceConnection to(Endpoint address, UUID client);
+        DeviceConnection connect(Endpoint address, UUID client);
     }
 
     /** Returns a factory of gRPC connections. They are not pooled, because a node cannot keep thousands open. */
-    static Factory over(NodeRpcClients peers) {
-        return (address, client) -> new Grpc(peers, peers.dialOnce(address, client));
+    static Factory grpcFactory(NodeRpcClients rpcClients) {
+        return (address, client) ->
+                new Grpc(rpcClients, rpcClients.newAgentChannel(address, client));
     }
 
     /** The gRPC implementation. */
-    record Grpc(NodeRpcClients peers, ManagedChannel channel) implements DeviceConnection {
-        private static final Duration TAG = Duration.ofSeconds(15);
-        private static final Duration SETTINGS = Duration.ofSeconds(60);
-        private static final int MAX_ANSWER = 384 << 10;
+    record Grpc(NodeRpcClients rpcClients, ManagedChannel channel) implements DeviceConnection {
+        private static final Duration TAG_TIMEOUT = Duration.ofSeconds(15);
+        private static final Duration SETTINGS_TIMEOUT = Duration.ofSeconds(60);
+        private static final int MAX_REPLY_BYTES = 384 << 10;
 
         @Override
         public ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException {
             try {
-                return stub(request.hasFields() ? SETTINGS : TAG)
-                        .read(request.setContext(peers.context()).build());
+                return stub(request.hasFields() ? SETTINGS_TIMEOUT : TAG_TIMEOUT)
+                        .read(request.setContext(rpcClients.context()).build());
             } catch (StatusRuntimeException e) {
-                throw said(e);
+                throw toRemoteException(e);
             }
         }
 
@@ -56,23 +57,24 @@ interface DeviceConnection extends AutoCloseable {
         public WriteSettingsReply write(WriteSettingsRequest.Builder request)
                 throws RemoteException {
             try {
-                return stub(SETTINGS).write(request.setContext(peers.context()).build());
+                return stub(SETTINGS_TIMEOUT)
+                        .write(request.setContext(rpcClients.context()).build());
             } catch (StatusRuntimeException e) {
-                throw said(e);
+                throw toRemoteException(e);
             }
         }
 
-        private SettingsGrpc.SettingsBlockingStub stub(Duration patience) {
+        private SettingsGrpc.SettingsBlockingStub stub(Duration timeout) {
             return SettingsGrpc.newBlockingStub(channel)
-                    .withMaxInboundMessageSize(MAX_ANSWER)
-                    .withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS);
+                    .withMaxInboundMessageSize(MAX_REPLY_BYTES)
+                    .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS);
         }
 
-        private static RemoteException said(StatusRuntimeException answer) {
-            RemoteException said = AgentReportTruncator.refusal(answer);
-            return said instanceof RemoteException.Refused refused && refused.stale()
-                    ? new RemoteException.Unavailable(String.valueOf(said.getMessage()), answer)
-                    : said;
+        private static RemoteException toRemoteException(StatusRuntimeException cause) {
+            RemoteException error = AgentReportTruncator.wrapError(cause);
+            return error instanceof RemoteException.Refused refused && refused.stale()
+                    ? new RemoteException.Unavailable(String.valueOf(error.getMessage()), cause)
+                    : error;
         }
 
         @Override

@@ -35,8 +35,8 @@ final class DeviceRestoreSteps {
     private final GroupRestoreRecord job;
     private final List<TagRule> rules;
     private final GroupOrder order;
-    private final List<LoadedReference> pieces;
-    private final DeviceConnection.Factory dial;
+    private final List<LoadedReference> references;
+    private final DeviceConnection.Factory connectionFactory;
     private final SecurityAlarmSink alarms;
 
     /** A reference backup, or the reason why this node could not load it. */
@@ -45,13 +45,13 @@ final class DeviceRestoreSteps {
     /** @param references one entry per reference backup of the job */
     DeviceRestoreSteps(
             GroupRestoreRecord job,
-            List<LoadedReference> pieces,
-            DeviceConnection.Factory dial,
+            List<LoadedReference> references,
+            DeviceConnection.Factory connectionFactory,
             SecurityAlarmSink alarms) {
         this.job = job;
         this.rules = job.rules();
-        this.pieces = List.copyOf(pieces);
-        this.dial = dial;
+        this.references = List.copyOf(references);
+        this.connectionFactory = connectionFactory;
         this.alarms = alarms;
         try {
             this.order = GroupOrder.parseFrom(Base64.getDecoder().decode(job.terms().order()));
@@ -62,46 +62,50 @@ final class DeviceRestoreSteps {
     }
 
     /** Makes one attempt to restore a device, and returns its new status. */
-    Device visit(StateQueries lookup, Device before) {
+    Device attemptRestore(StateQueries queries, Device before) {
         Optional<Client> client =
-                lookup.client(before.client())
+                queries.client(before.client())
                         .filter(c -> c.view().isDevice() && !c.view().retired());
         if (client.isEmpty() || !client.get().view().group().equals(job.terms().to())) {
-            return before.with(
-                    mayHaveThem(before) ? DeviceResult.FAILED : DeviceResult.SKIPPED,
+            return before.withResult(
+                    mayHaveSettings(before) ? DeviceResult.FAILED : DeviceResult.SKIPPED,
                     "It is no longer a device of the group"
-                            + (mayHaveThem(before) ? ", and may have taken the settings" : ""));
+                            + (mayHaveSettings(before) ? ", and may have taken the settings" : ""));
         }
         ClientResource view = client.get().view();
-        Device device = before.tried();
+        Device device = before.withAttemptCounted();
         try {
-            return ask(lookup, view, device);
+            return readTagAndRestore(queries, view, device);
         } catch (RemoteException e) {
-            return unanswered(device, e);
+            return withFailure(device, e);
         } catch (ApiException | IllegalArgumentException e) {
-            return device.with(
+            return device.withResult(
                     DeviceResult.FAILED,
-                    "Its address cannot be resolved: " + AgentReportTruncator.line(e.getMessage()));
+                    "Its address cannot be resolved: "
+                            + AgentReportTruncator.truncateLine(e.getMessage()));
         }
     }
 
-    private Device ask(StateQueries lookup, ClientResource view, Device device)
+    private Device readTagAndRestore(StateQueries queries, ClientResource view, Device device)
             throws RemoteException {
-        Identifier read = lookup.physical(identifier(view, "READ", SettingsPieceCodec.TAG));
-        try (DeviceConnection line = dial.to(read.endpoint(), device.client())) {
+        Identifier read = queries.toPhysical(identifier(view, "READ", SettingsPieceCodec.TAG));
+        try (DeviceConnection connection =
+                connectionFactory.connect(read.endpoint(), device.client())) {
             String tag =
-                    line.read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
+                    connection
+                            .read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
                             .getTag();
-            Optional<String> lie = DeviceSettingsJobRunner.lie(view, tag);
-            if (lie.isPresent()) {
-                alarms.raise("client " + view.name(), SecurityAlarmSink.FALSE_REPORT, lie.get());
-                return device.with(DeviceResult.FAILED, lie.get());
+            Optional<String> tagProblem = DeviceSettingsJobRunner.findTagProblem(view, tag);
+            if (tagProblem.isPresent()) {
+                alarms.raise(
+                        "client " + view.name(), SecurityAlarmSink.FALSE_REPORT, tagProblem.get());
+                return device.withResult(DeviceResult.FAILED, tagProblem.get());
             }
-            return matched(
-                    device.tagged(tag),
+            return writeIfTagMatches(
+                    device.withTag(tag),
                     view.tag().isPresent(),
-                    line,
-                    lookup.physical(
+                    connection,
+                    queries.toPhysical(
                             identifier(view, "WRITE", SettingsPieceCodec.TAG_AND_SETTINGS)));
         }
     }
@@ -114,24 +118,24 @@ final class DeviceRestoreSteps {
                 location);
     }
 
-    private Device matched(
-            Device device, boolean recorded, DeviceConnection line, Identifier write) {
+    private Device writeIfTagMatches(
+            Device device, boolean tagRecorded, DeviceConnection connection, Identifier write) {
         Optional<TagRule> rule = TagRule.choose(rules, device.tag());
         if (rule.isEmpty()) {
-            return device.with(DeviceResult.NO_MATCH, "");
+            return device.withResult(DeviceResult.NO_MATCH, "");
         }
-        if (!recorded) {
-            return device.with(DeviceResult.UNCONFIRMED, "");
+        if (!tagRecorded) {
+            return device.withResult(DeviceResult.UNCONFIRMED, "");
         }
-        LoadedReference carried = pieces.get(rule.get().reference());
-        SettingsPiece piece = carried.piece();
+        LoadedReference reference = references.get(rule.get().reference());
+        SettingsPiece piece = reference.piece();
         if (piece == null) {
-            return device.with(
-                    mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.WAITING,
-                    carried.problem());
+            return device.withResult(
+                    mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.WAITING,
+                    reference.problem());
         }
         if (job.terms().dryRun()) {
-            return device.with(DeviceResult.WOULD_RESTORE, "");
+            return device.withResult(DeviceResult.WOULD_RESTORE, "");
         }
         GroupKey.Builder key = GroupKey.newBuilder().setOrder(order);
         byte[] pads = Base64.getDecoder().decode(device.pads());
@@ -140,31 +144,31 @@ final class DeviceRestoreSteps {
         }
         try {
             WriteSettingsReply reply =
-                    line.write(
+                    connection.write(
                             WriteSettingsRequest.newBuilder()
                                     .setIdentifier(write.toString())
                                     .setPiece(piece)
                                     .setGroup(key));
-            return device.with(
+            return device.withResult(
                     reply.getChanged() ? DeviceResult.RESTORED : DeviceResult.UNCHANGED, "");
         } catch (RemoteException.Unknown e) {
-            return device.with(DeviceResult.UNKNOWN, String.valueOf(e.getMessage()));
+            return device.withResult(DeviceResult.UNKNOWN, String.valueOf(e.getMessage()));
         } catch (RemoteException e) {
-            return unanswered(device, e);
+            return withFailure(device, e);
         }
     }
 
-    private Device unanswered(Device device, RemoteException e) {
+    private Device withFailure(Device device, RemoteException e) {
         String why = String.valueOf(e.getMessage());
         return e instanceof RemoteException.Refused
-                ? device.with(DeviceResult.FAILED, why)
-                : device.with(
-                        mayHaveThem(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
+                ? device.withResult(DeviceResult.FAILED, why)
+                : device.withResult(
+                        mayHaveSettings(device) ? DeviceResult.UNKNOWN : DeviceResult.SILENT, why);
     }
 
     /** Whether a write may have succeeded unnoticed: its reply was lost, or an earlier leader did not record it. */
-    private boolean mayHaveThem(Device device) {
+    private boolean mayHaveSettings(Device device) {
         return device.result() == DeviceResult.UNKNOWN
-                || (!job.terms().dryRun() && job.course().leaders() > 1);
+                || (!job.terms().dryRun() && job.progress().leaders() > 1);
     }
 }

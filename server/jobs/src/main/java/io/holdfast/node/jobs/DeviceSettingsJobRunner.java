@@ -50,20 +50,22 @@ import org.slf4j.LoggerFactory;
 public final class DeviceSettingsJobRunner {
     private static final Logger LOG = LoggerFactory.getLogger(DeviceSettingsJobRunner.class);
 
-    private final NodeRpcClients peers;
-    private final DeviceConnection.Factory dial;
-    private final JobProgressTracker journal;
+    private final NodeRpcClients rpcClients;
+    private final DeviceConnection.Factory connectionFactory;
+    private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
 
     DeviceSettingsJobRunner(
-            NodeRpcClients peers, JobProgressTracker journal, SecurityAlarmSink alarms) {
-        this.peers = peers;
-        this.dial = DeviceConnection.over(peers);
-        this.journal = journal;
+            NodeRpcClients rpcClients,
+            JobProgressTracker progressTracker,
+            SecurityAlarmSink alarms) {
+        this.rpcClients = rpcClients;
+        this.connectionFactory = DeviceConnection.grpcFactory(rpcClients);
+        this.progressTracker = progressTracker;
         this.alarms = alarms;
     }
 
-    static boolean isOf(JobRecord job) {
+    static boolean isSettingsJob(JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         return SettingsPieceCodec.isNamedBy(job.isBackup() ? pair.input() : pair.output());
     }
@@ -73,16 +75,19 @@ public final class DeviceSettingsJobRunner {
      *
      * @throws RemoteException if the device refuses or is unreachable, or this node's epoch is stale
      */
-    Outcome run(StateQueries lookup, JobRecord job) throws RemoteException {
-        try (DeviceConnection line = dial.to(JobPlanner.agentOf(lookup, job), job.client())) {
-            return job.isBackup() ? backUp(lookup, job, line) : restore(lookup, job, line);
+    Outcome run(StateQueries queries, JobRecord job) throws RemoteException {
+        try (DeviceConnection connection =
+                connectionFactory.connect(JobPlanner.agentOf(queries, job), job.client())) {
+            return job.isBackup()
+                    ? backUp(queries, job, connection)
+                    : restore(queries, job, connection);
         }
     }
 
     /** Rejects a parameter that the job would ignore, or that contradicts its piece. */
-    private static void requireFollowed(Identifier identifier, CatalogRecord piece) {
+    private static void requireSupportedParams(Identifier identifier, CatalogRecord piece) {
         for (Identifier.Param param : identifier.params().subList(1, identifier.params().size())) {
-            boolean followed =
+            boolean supported =
                     switch (param) {
                         case Identifier.Param.KeyValue(String key, String value)
                                 when key.equals("catalog") ->
@@ -95,7 +100,7 @@ public final class DeviceSettingsJobRunner {
                                 identifier.method().equals("WRITE")
                                         && List.of("dry-run", "overwrite").contains(word);
                     };
-            if (!followed) {
+            if (!supported) {
                 throw new ApiException(
                         ApiException.Kind.USAGE,
                         "Refused "
@@ -110,26 +115,26 @@ public final class DeviceSettingsJobRunner {
         }
     }
 
-    private Outcome backUp(StateQueries lookup, JobRecord job, DeviceConnection line)
+    private Outcome backUp(StateQueries queries, JobRecord job, DeviceConnection connection)
             throws RemoteException {
-        JobOrder order = JobPlanner.backupOrder(lookup, job, peers.context());
+        JobOrder order = JobPlanner.backupOrder(queries, job, rpcClients.context());
         CatalogRecord ordered =
                 WireCodec.record(
                         JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
-        requireFollowed(Identifier.parse(order.getInput()), ordered);
-        journal.attach(job.id(), order.getInput(), order.getOutput());
+        requireSupportedParams(Identifier.parse(order.getInput()), ordered);
+        progressTracker.attach(job.id(), order.getInput(), order.getOutput());
         ReadSettingsReply reply =
-                line.read(
+                connection.read(
                         ReadSettingsRequest.newBuilder()
                                 .setIdentifier(order.getInput())
                                 .setJob(order.getJob())
                                 .setPiece(order.getBackup().getPiece())
                                 .setFields(order.getBackup().getFields()));
-        Client client = JobPlanner.clientOf(lookup, job);
+        Client client = JobPlanner.clientOf(queries, job);
 
-        Optional<String> lie = lie(client.view(), reply.getTag());
-        if (lie.isPresent()) {
-            return falseReport(client, lie.get());
+        Optional<String> tagProblem = findTagProblem(client.view(), reply.getTag());
+        if (tagProblem.isPresent()) {
+            return failWithAlarm(client, tagProblem.get());
         }
         PieceHeader header;
         try {
@@ -139,21 +144,21 @@ public final class DeviceSettingsJobRunner {
                             reply.getTag(),
                             ordered,
                             job.id(),
-                            lookup.key(client).domain());
+                            queries.domainKey(client).domain());
         } catch (StoreException.Corrupt e) {
-            return falseReport(
+            return failWithAlarm(
                     client,
                     "The device has sent a different backup than requested: "
-                            + AgentReportTruncator.line(e.getMessage()));
+                            + AgentReportTruncator.truncateLine(e.getMessage()));
         }
         Endpoint storage = Identifier.parse(order.getOutput()).endpoint();
         try {
-            store(peers.storage(storage), reply.getPiece());
+            store(rpcClients.storage(storage), reply.getPiece());
         } catch (RemoteException e) {
-            return failed("Storage " + storage + " has not taken the settings", e);
+            return failedOutcome("Storage " + storage + " has not taken the settings", e);
         }
         long bytes = header.record().sizeBytes();
-        journal.line(
+        progressTracker.appendLog(
                 job.id(), LogLine.newBuilder().setPath("tag").setMessage(reply.getTag()).build());
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
@@ -171,7 +176,7 @@ public final class DeviceSettingsJobRunner {
     }
 
     /** Returns the problem if a device reports a tag that is invalid or differs from the configured one. */
-    static Optional<String> lie(ClientResource client, String tag) {
+    static Optional<String> findTagProblem(ClientResource client, String tag) {
         try {
             var _ = TagRule.requireTag(tag);
         } catch (FormatException e) {
@@ -187,13 +192,13 @@ public final class DeviceSettingsJobRunner {
                                 + "' is configured");
     }
 
-    private Outcome falseReport(Client client, String message) {
+    private Outcome failWithAlarm(Client client, String message) {
         alarms.raise("client " + client.view().name(), SecurityAlarmSink.FALSE_REPORT, message);
         return Outcome.newBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
     /** Converts a storage or catalog error to a failed outcome. Rethrows a refusal for a stale epoch. */
-    private static Outcome failed(String what, RemoteException e) throws RemoteException {
+    private static Outcome failedOutcome(String what, RemoteException e) throws RemoteException {
         if (e instanceof RemoteException.Refused refused && refused.stale()) {
             throw e;
         }
@@ -204,22 +209,22 @@ public final class DeviceSettingsJobRunner {
                 .build();
     }
 
-    private Outcome restore(StateQueries lookup, JobRecord job, DeviceConnection line)
+    private Outcome restore(StateQueries queries, JobRecord job, DeviceConnection connection)
             throws RemoteException {
         UUID id = JobPlanner.pieceOf(job.job()).orElseThrow();
         JobOrder order;
         SettingsPiece piece;
         try {
-            CatalogRow row = peers.catalogRow(lookup, id);
+            CatalogRow row = rpcClients.catalogRow(queries, id);
             order =
                     JobPlanner.restoreOrder(
-                            lookup, job, row.record(), row.header(), peers.context());
-            requireFollowed(Identifier.parse(order.getOutput()), row.record());
-            piece = fetch(peers, lookup, row);
+                            queries, job, row.record(), row.header(), rpcClients.context());
+            requireSupportedParams(Identifier.parse(order.getOutput()), row.record());
+            piece = fetch(rpcClients, queries, row);
         } catch (RemoteException e) {
-            return failed("Backup " + id + " cannot be read", e);
+            return failedOutcome("Backup " + id + " cannot be read", e);
         }
-        journal.attach(job.id(), order.getInput(), order.getOutput());
+        progressTracker.attach(job.id(), order.getInput(), order.getOutput());
         boolean dryRun = order.getRestore().getDryRun();
         WriteSettingsRequest.Builder request =
                 WriteSettingsRequest.newBuilder()
@@ -229,8 +234,8 @@ public final class DeviceSettingsJobRunner {
         if (order.getRestore().hasGrant()) {
             request.setGrant(order.getRestore().getGrant());
         }
-        WriteSettingsReply reply = line.write(request);
-        long settings = AgentReportTruncator.count(reply.getSettings());
+        WriteSettingsReply reply = connection.write(request);
+        long settings = AgentReportTruncator.clampCount(reply.getSettings());
         return Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
                 .setMessage(
@@ -267,7 +272,8 @@ public final class DeviceSettingsJobRunner {
      *
      * @throws ApiException REFUSED for another kind of backup
      */
-    public static SettingsPiece fetch(NodeRpcClients peers, StateQueries lookup, CatalogRow row)
+    public static SettingsPiece fetch(
+            NodeRpcClients rpcClients, StateQueries queries, CatalogRow row)
             throws RemoteException {
         if (!row.record().optional().containsKey(TagRule.FIELD)) {
             throw new ApiException(
@@ -276,31 +282,33 @@ public final class DeviceSettingsJobRunner {
                     "Choose another one; see: holdfast backups");
         }
         Identifier input =
-                JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece());
-        Endpoint near = lookup.physicalToRead(input, row.piece()).endpoint();
-        Optional<Endpoint> far =
+                JobPlanner.readIdentifier(Identifier.parse(row.record().location()), row.piece());
+        Endpoint preferred = queries.toPhysicalForRead(input, row.piece()).endpoint();
+        Optional<Endpoint> fallback =
                 Stream.of(Site.LOCAL, Site.DR)
-                        .flatMap(site -> NodeRpcClients.storageAt(lookup, input, site).stream())
-                        .filter(at -> !at.equals(near))
+                        .flatMap(site -> NodeRpcClients.storageAt(queries, input, site).stream())
+                        .filter(at -> !at.equals(preferred))
                         .findFirst();
-        return fetch(peers.storage(near), far.map(peers::storage), row.header());
+        return fetch(
+                rpcClients.storage(preferred), fallback.map(rpcClients::storage), row.header());
     }
 
     /** Falls back to the other site for a damaged or missing frame, because a storage service does not fetch frames for a node. */
-    static SettingsPiece fetch(StorageTarget near, Optional<StorageTarget> far, ChunkId piece)
+    static SettingsPiece fetch(
+            StorageTarget preferred, Optional<StorageTarget> fallback, ChunkId piece)
             throws RemoteException {
         try {
-            return fetch(near, piece);
+            return fetch(preferred, piece);
         } catch (RemoteException.Refused e) {
-            if (far.isEmpty()
+            if (fallback.isEmpty()
                     || e.code() != ErrorDetail.Code.NOT_FOUND
                             && e.code() != ErrorDetail.Code.CORRUPT) {
                 throw e;
             }
             try {
-                return fetch(far.get(), piece);
-            } catch (RemoteException too) {
-                e.addSuppressed(too);
+                return fetch(fallback.get(), piece);
+            } catch (RemoteException fallbackError) {
+                e.addSuppressed(fallbackError);
                 throw e;
             }
         }
@@ -311,18 +319,18 @@ public final class DeviceSettingsJobRunner {
         StorageSession session = storage.replicate(UUID.randomUUID());
         try {
             byte[] header = storage.read(session, piece);
-            byte[] root = storage.read(session, child(header));
+            byte[] root = storage.read(session, onlyChild(header));
             return SettingsPiece.newBuilder()
                     .setHeader(ByteString.copyFrom(header))
                     .setRoot(ByteString.copyFrom(root))
-                    .setData(ByteString.copyFrom(storage.read(session, child(root))))
+                    .setData(ByteString.copyFrom(storage.read(session, onlyChild(root))))
                     .build();
         } finally {
             close(storage, session);
         }
     }
 
-    private static ChunkId child(byte[] frame) throws RemoteException {
+    private static ChunkId onlyChild(byte[] frame) throws RemoteException {
         try {
             List<ChunkId> children = Frame.parse(frame, 0, frame.length).children();
             if (children.size() != 1) {

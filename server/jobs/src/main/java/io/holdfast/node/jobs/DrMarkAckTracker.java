@@ -10,22 +10,22 @@ import java.util.UUID;
 /**
  * Tracks the log indexes of DR_PROTECTED marks. A mark becomes visible once the other site has acknowledged its index, and stays
  * visible even if that member loses its log, since the piece is still there. Marks from before this node's leadership are visible.
- * Thread-safe; after {@link #settle} it holds only pending marks.
+ * Thread-safe; after {@link #prune} it holds only pending marks.
  */
 final class DrMarkAckTracker {
     /** The placeholder index of a proposed mark, which may already be in the log. */
-    private static final long ASKED = Long.MAX_VALUE;
+    private static final long INDEX_UNKNOWN = Long.MAX_VALUE;
 
-    private final Map<UUID, Long> marks = new HashMap<>();
+    private final Map<UUID, Long> markIndexByJob = new HashMap<>();
     private UUID lineage = new UUID(0, 0);
 
     /** Must be called before a mark is proposed, because the mark may appear in the state before its index is known. */
-    synchronized void asked(UUID job) {
-        marks.put(job, ASKED);
+    synchronized void recordProposed(UUID job) {
+        markIndexByJob.put(job, INDEX_UNKNOWN);
     }
 
-    synchronized void written(UUID job, long index) {
-        marks.put(job, index);
+    synchronized void recordCommitted(UUID job, long index) {
+        markIndexByJob.put(job, index);
     }
 
     /**
@@ -36,19 +36,21 @@ final class DrMarkAckTracker {
      * @param appliedIndex an index at or after that of {@code state}
      * @param acknowledgedIndex the last index that the other site has acknowledged
      */
-    synchronized void settle(UUID of, ClusterState state, long applied, long acknowledged) {
-        if (!lineage.equals(of)) {
-            lineage = of;
-            marks.clear();
+    synchronized void prune(
+            UUID currentLineage, ClusterState state, long appliedIndex, long acknowledgedIndex) {
+        if (!lineage.equals(currentLineage)) {
+            lineage = currentLineage;
+            markIndexByJob.clear();
         }
-        marks.replaceAll((id, index) ->
-                index == ASKED && state.job(id).filter(JobRecord::isProtected).isPresent()
-                        ? applied
+        markIndexByJob.replaceAll((id, index) ->
+                index == INDEX_UNKNOWN && state.job(id).filter(JobRecord::isProtected).isPresent()
+                        ? appliedIndex
                         : index);
-        marks.entrySet()
+        markIndexByJob
+                .entrySet()
                 .removeIf(mark -> {
-                    if (mark.getValue() != ASKED) {
-                        return mark.getValue() <= acknowledged;
+                    if (mark.getValue() != INDEX_UNKNOWN) {
+                        return mark.getValue() <= acknowledgedIndex;
                     }
                     // Keep the entry while the piece is unprotected: its mark will be proposed
                     // again.
@@ -58,12 +60,13 @@ final class DrMarkAckTracker {
     }
 
     /** Whether the job has no mark in this log that still awaits the other site's acknowledgement. */
-    synchronized boolean isShown(UUID of, UUID job, long acknowledged) {
-        return !lineage.equals(of) || marks.getOrDefault(job, -1L) <= acknowledged;
+    synchronized boolean isVisible(UUID currentLineage, UUID job, long acknowledgedIndex) {
+        return !lineage.equals(currentLineage)
+                || markIndexByJob.getOrDefault(job, -1L) <= acknowledgedIndex;
     }
 
     /** Whether the other site has acknowledged every mark. */
-    synchronized boolean areShown(long acknowledged) {
-        return marks.values().stream().allMatch(index -> index <= acknowledged);
+    synchronized boolean areAllVisible(long acknowledgedIndex) {
+        return markIndexByJob.values().stream().allMatch(index -> index <= acknowledgedIndex);
     }
 }

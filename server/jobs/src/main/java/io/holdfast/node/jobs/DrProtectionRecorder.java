@@ -49,27 +49,29 @@ import org.slf4j.LoggerFactory;
  */
 public final class DrProtectionRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(DrProtectionRecorder.class);
-    private static final int PIECES_A_ROUND = 200;
+    private static final int MAX_PIECES_PER_ROUND = 200;
 
     /** Keeps one client's pieces, which the other site may never accept, from starving other clients. */
-    private static final int OF_ONE_CLIENT = 20;
+    private static final int MAX_PIECES_PER_CLIENT = 20;
 
-    private static final int AT_ONCE = 16;
+    private static final int MAX_CONCURRENT_MARKS = 16;
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
-    private final DrMarkAckTracker marks = new DrMarkAckTracker();
-    private final PiecePresencePoller proofs =
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final DrMarkAckTracker ackTracker = new DrMarkAckTracker();
+    private final PiecePresencePoller presencePoller =
             new PiecePresencePoller(Duration.ofSeconds(1), System::nanoTime);
 
     /** No mark is shown while a store at DR, or at the other site, has unrepaired damage. */
-    private final BooleanSupplier isOtherSiteHurt;
+    private final BooleanSupplier isOtherSiteDamaged;
 
     public DrProtectionRecorder(
-            RaftClusterStateStore log, NodeRpcClients peers, BooleanSupplier isOtherSiteHurt) {
-        this.log = log;
-        this.peers = peers;
-        this.isOtherSiteHurt = isOtherSiteHurt;
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            BooleanSupplier isOtherSiteDamaged) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.isOtherSiteDamaged = isOtherSiteDamaged;
     }
 
     /**
@@ -77,86 +79,92 @@ public final class DrProtectionRecorder {
      *
      * @return how many were marked
      */
-    public int round() {
-        ClusterState state = log.state();
+    public int runOnce() {
+        ClusterState state = stateStore.state();
         // Every entry of that state is at or before this index.
-        long index = log.appliedIndex();
-        marks.settle(log.lineage(), state, index, log.protectedIndex());
+        long index = stateStore.appliedIndex();
+        ackTracker.prune(stateStore.lineage(), state, index, stateStore.protectedIndex());
         if (state.hasOneSite()) {
             return 0;
         }
-        Map<UUID, Integer> ofClient = new HashMap<>();
+        Map<UUID, Integer> countByClient = new HashMap<>();
         List<JobRecord> waiting =
                 state.unprotectedPieces().stream()
                         .filter(job ->
-                                ofClient.merge(job.client(), 1, Integer::sum) <= OF_ONE_CLIENT)
-                        .limit(PIECES_A_ROUND)
+                                countByClient.merge(job.client(), 1, Integer::sum)
+                                        <= MAX_PIECES_PER_CLIENT)
+                        .limit(MAX_PIECES_PER_ROUND)
                         .toList();
         if (waiting.isEmpty()) {
             return 0;
         }
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         List<JobRecord> stored;
         try {
-            if (log.protectedIndex() < index
-                    && !log.awaitProtected(index, Duration.ofMillis(500))) {
+            if (stateStore.protectedIndex() < index
+                    && !stateStore.awaitProtected(index, Duration.ofMillis(500))) {
                 return 0;
             }
             stored =
-                    PoolQueries.of(state).isEmpty()
-                            ? whereNeeded(lookup, waiting)
-                            : proofs.stored(
-                                    era(lookup), waiting, jobs -> whereNeeded(lookup, jobs));
+                    PoolQueries.all(state).isEmpty()
+                            ? storedAtBothSites(queries, waiting)
+                            : presencePoller.pollStored(
+                                    topologyVersion(queries),
+                                    waiting,
+                                    jobs -> storedAtBothSites(queries, jobs));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return 0;
         }
         return stored.stream()
-                .gather(Gatherers.mapConcurrent(AT_ONCE, job -> mark(lookup, job)))
+                .gather(
+                        Gatherers.mapConcurrent(
+                                MAX_CONCURRENT_MARKS, job -> markProtected(queries, job)))
                 .mapToInt(marked -> marked ? 1 : 0)
                 .sum();
     }
 
     /** Returns a value that changes whenever the set of stores that must hold a piece may change. */
-    private static Object era(StateQueries lookup) {
-        ClusterState state = lookup.state();
+    private static Object topologyVersion(StateQueries queries) {
+        ClusterState state = queries.state();
         return List.of(
                 state.epoch(),
-                lookup.mbr().revision(),
+                queries.mbr().revision(),
                 state.resources(Resource.Type.REVOCATION).size(),
                 state.storageMoves(),
-                PoolQueries.of(state));
+                PoolQueries.all(state));
     }
 
     /**
      * Returns the jobs whose pieces are stored at both sites. The active site is queried only for pieces that it may lack:
      * those made at the other site, and those of a revoked client, which a storage's failback does not wait for.
      */
-    List<JobRecord> whereNeeded(StateQueries lookup, List<JobRecord> waiting) {
-        Site active = lookup.state().epoch().site();
-        ReplicationWaitRules awaited = new ReplicationWaitRules(lookup.state());
+    List<JobRecord> storedAtBothSites(StateQueries queries, List<JobRecord> waiting) {
+        Site active = queries.state().epoch().site();
+        ReplicationWaitRules awaited = new ReplicationWaitRules(queries.state());
         Predicate<JobRecord> isHere = job -> job.epoch().site() == active && awaited.includes(job);
-        List<JobRecord> there = stored(lookup, waiting, active.peer());
+        List<JobRecord> there = storedAt(queries, waiting, active.peer());
         Set<JobRecord> found =
-                Set.copyOf(stored(lookup, there.stream().filter(isHere.negate()).toList(), active));
+                Set.copyOf(
+                        storedAt(queries, there.stream().filter(isHere.negate()).toList(), active));
         return there.stream().filter(isHere.or(found::contains)).toList();
     }
 
     /** Marks a piece that the stores have, if the catalogs list it. */
-    private boolean mark(StateQueries lookup, JobRecord job) {
-        Site active = lookup.state().epoch().site();
+    private boolean markProtected(StateQueries queries, JobRecord job) {
+        Site active = queries.state().epoch().site();
         try {
-            if (!isListed(lookup, job, active.peer())
-                    || job.epoch().site() != active && !isListed(lookup, job, active)
-                    || lacksKey(lookup, job)) {
+            if (!isInCatalog(queries, job, active.peer())
+                    || job.epoch().site() != active && !isInCatalog(queries, job, active)
+                    || lacksKey(queries, job)) {
                 return false;
             }
-            marks.asked(job.id());
+            ackTracker.recordProposed(job.id());
             // A revocation can take a mark away; the next one is no repetition.
-            int revocations = lookup.state().resources(Resource.Type.REVOCATION).size();
+            int revocations = queries.state().resources(Resource.Type.REVOCATION).size();
             String operation =
                     "protected/"
-                            + lookup.mbr().revision()
+                            + queries.mbr().revision()
                             + "/"
                             + revocations
                             + "/"
@@ -164,10 +172,10 @@ public final class DrProtectionRecorder {
                             + "/"
                             + job.id();
             CommittedWrite written =
-                    log.submit(
+                    stateStore.submit(
                             new StateCommand.ProtectedMark(job.id()),
                             UUID.nameUUIDFromBytes(operation.getBytes(StandardCharsets.UTF_8)));
-            marks.written(job.id(), written.index());
+            ackTracker.recordCommitted(job.id(), written.index());
             return true;
         } catch (RemoteException | ApiException e) {
             LOG.debug("Backup of job {} is not protected yet: {}", job.id(), e.getMessage());
@@ -176,8 +184,8 @@ public final class DrProtectionRecorder {
     }
 
     /** Whether a merged backup is of a dedup domain whose key only the returned site had. Only its header names the domain. */
-    private boolean lacksKey(StateQueries lookup, JobRecord job) {
-        ClusterState state = lookup.state();
+    private boolean lacksKey(StateQueries queries, JobRecord job) {
+        ClusterState state = queries.state();
         if (!job.recovered()) {
             return false;
         }
@@ -194,11 +202,11 @@ public final class DrProtectionRecorder {
             return false;
         }
         Endpoint storage =
-                lookup.physical(Identifier.parse(job.row().orElseThrow().location())).endpoint();
+                queries.toPhysical(Identifier.parse(job.row().orElseThrow().location())).endpoint();
         for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
                 Optional<PieceHeader> header =
-                        peers.member(store).piece(job.pieceHeader().orElseThrow());
+                        rpcClients.poolMember(store).piece(job.pieceHeader().orElseThrow());
                 if (header.isPresent()) {
                     return missing.contains(header.get().domain());
                 }
@@ -210,24 +218,26 @@ public final class DrProtectionRecorder {
         return true;
     }
 
-    private boolean isListed(StateQueries lookup, JobRecord job, Site at) throws RemoteException {
+    private boolean isInCatalog(StateQueries queries, JobRecord job, Site site)
+            throws RemoteException {
         CatalogRecord row = job.row().orElseThrow();
         Optional<CatalogResource> catalog =
-                lookup.catalogs().stream()
+                queries.catalogs().stream()
                         .filter(c -> c.name().equals(row.originCatalog()))
                         .findFirst();
         return catalog.isPresent()
-                && peers.catalog(NodeRpcClients.servedAt(lookup, catalog.get(), at))
+                && rpcClients
+                        .catalog(NodeRpcClients.catalogAddressAt(queries, catalog.get(), site))
                         .get(row.piece())
                         .isPresent();
     }
 
     /** Returns the jobs whose pieces a site's stores hold durably. */
-    private List<JobRecord> stored(StateQueries lookup, List<JobRecord> jobs, Site at) {
+    private List<JobRecord> storedAt(StateQueries queries, List<JobRecord> jobs, Site site) {
         Map<Endpoint, List<JobRecord>> byStorage = new HashMap<>();
         for (JobRecord job : jobs) {
             NodeRpcClients.storageAt(
-                            lookup, Identifier.parse(job.row().orElseThrow().location()), at)
+                            queries, Identifier.parse(job.row().orElseThrow().location()), site)
                     .ifPresent(storage ->
                             byStorage.computeIfAbsent(storage, _ -> new ArrayList<>()).add(job));
         }
@@ -235,7 +245,8 @@ public final class DrProtectionRecorder {
         byStorage.forEach((storage, asked) -> {
             try {
                 BitSet missing =
-                        peers.storage(storage)
+                        rpcClients
+                                .storage(storage)
                                 .lacks(
                                         asked.getFirst().id(),
                                         asked.stream()
@@ -252,40 +263,41 @@ public final class DrProtectionRecorder {
     }
 
     /** Whether a job may be shown as DR_PROTECTED: the other site has acknowledged its mark and knows of no damage. */
-    public boolean isShown(JobRecord job) {
-        return job.isProtected() && isShown(job.id());
+    public boolean isShownProtected(JobRecord job) {
+        return job.isProtected() && isShownProtected(job.id());
     }
 
     /** Like {@link #isShownProtected(JobRecord)}, but also covers a job that the cluster state has dropped. */
-    public boolean isShown(ClusterState state, UUID job) {
+    public boolean isShownProtected(ClusterState state, UUID job) {
         return state.job(job)
                         .map(JobRecord::isProtected)
                         .orElseGet(() -> state.hasFilledDr() && state.isForgotten(job))
-                && isShown(job);
+                && isShownProtected(job);
     }
 
     /** Returns a snapshot of {@link #isShownProtected(JobRecord)}, for testing many jobs. */
-    public Predicate<JobRecord> shown() {
-        UUID lineage = log.lineage();
-        long acknowledged = log.protectedIndex();
-        boolean sound = !isOtherSiteHurt.getAsBoolean();
-        return job -> sound && job.isProtected() && marks.isShown(lineage, job.id(), acknowledged);
+    public Predicate<JobRecord> shownProtectedFilter() {
+        UUID lineage = stateStore.lineage();
+        long acknowledged = stateStore.protectedIndex();
+        boolean sound = !isOtherSiteDamaged.getAsBoolean();
+        return job ->
+                sound && job.isProtected() && ackTracker.isVisible(lineage, job.id(), acknowledged);
     }
 
     /** Whether the backups of jobs that the cluster state has dropped may be shown as DR_PROTECTED. */
-    public boolean areForgottenShown(ClusterState state) {
-        return state.hasFilledDr() && !isOtherSiteHurt.getAsBoolean();
+    public boolean areDroppedJobsProtected(ClusterState state) {
+        return state.hasFilledDr() && !isOtherSiteDamaged.getAsBoolean();
     }
 
-    private boolean isShown(UUID job) {
-        return marks.isShown(log.lineage(), job, log.protectedIndex())
-                && !isOtherSiteHurt.getAsBoolean();
+    private boolean isShownProtected(UUID job) {
+        return ackTracker.isVisible(stateStore.lineage(), job, stateStore.protectedIndex())
+                && !isOtherSiteDamaged.getAsBoolean();
     }
 
     /** Whether every complete piece of a state is shown DR_PROTECTED. */
-    public boolean allShown(ClusterState state) {
+    public boolean areAllShownProtected(ClusterState state) {
         return state.unprotectedPieces().isEmpty()
-                && marks.areShown(log.protectedIndex())
-                && !isOtherSiteHurt.getAsBoolean();
+                && ackTracker.areAllVisible(stateStore.protectedIndex())
+                && !isOtherSiteDamaged.getAsBoolean();
     }
 }

@@ -45,7 +45,7 @@ public final class ExpiryLockPlanner {
     private static final Logger LOG = LoggerFactory.getLogger(ExpiryLockPlanner.class);
 
     /** Without this limit, a client that lacks a source for a month would have every backup locked for a year. */
-    private static final int MOST_ATTEMPTS = 3;
+    private static final int MAX_LOCKS_PER_PERIOD = 3;
 
     private ExpiryLockPlanner() {}
 
@@ -62,7 +62,7 @@ public final class ExpiryLockPlanner {
                                     e.lock().equals(PolicyResource.MAX_LOCK)
                                             || !e.time().plus(e.lock()).isBefore(expiry))
                             .toList();
-            return locked.size() < MOST_ATTEMPTS && locked.stream().noneMatch(Earlier::good);
+            return locked.size() < MAX_LOCKS_PER_PERIOD && locked.stream().noneMatch(Earlier::good);
         }
     }
 
@@ -72,36 +72,39 @@ public final class ExpiryLockPlanner {
      * @param catalogs may block; if it throws an ApiException, a period may get a second locked backup
      */
     public static Job withLock(
-            StateQueries lookup,
+            StateQueries queries,
             Client client,
             Job backup,
             Instant now,
             Function<CatalogFilter, List<CatalogRow>> catalogs) {
-        Optional<JobRecord> repeated = lookup.state().job(backup.id());
+        Optional<JobRecord> repeated = queries.state().job(backup.id());
         if (repeated.isPresent()) {
             return withLockOf(repeated.get().job(), backup);
         }
-        PolicyResource policy = lookup.policy(client);
+        PolicyResource policy = queries.policy(client);
         if (!policy.lockUntilExpiry()) {
             return backup;
         }
-        ZonedDateTime there =
+        ZonedDateTime zonedNow =
                 now.atZone(
-                        lookup.schedule(client).map(ScheduleResource::zone).orElse(ZoneOffset.UTC));
+                        queries.schedule(client)
+                                .map(ScheduleResource::zone)
+                                .orElse(ZoneOffset.UTC));
         List<Earlier> earlier =
-                periods(policy.retention(), there).stream()
+                currentPeriods(policy.retention(), zonedNow).stream()
                         .map(Period::start)
                         .min(Comparator.naturalOrder())
-                        .map(since -> earlier(lookup.state(), client, backup, since, catalogs))
+                        .map(since ->
+                                earlierBackups(queries.state(), client, backup, since, catalogs))
                         .orElse(List.of());
-        Duration lock = lock(policy, there, earlier);
-        return lock.isZero() ? backup : with(backup, lock);
+        Duration lock = lockDuration(policy, zonedNow, earlier);
+        return lock.isZero() ? backup : withLockParam(backup, lock);
     }
 
     /** The lock of a backup that starts now; zero for none. Pure. */
-    static Duration lock(PolicyResource policy, ZonedDateTime now, List<Earlier> earlier) {
+    static Duration lockDuration(PolicyResource policy, ZonedDateTime now, List<Earlier> earlier) {
         long days =
-                periods(policy.retention(), now).stream()
+                currentPeriods(policy.retention(), now).stream()
                         .filter(period -> period.needsBackup(earlier))
                         .map(period -> Duration.between(now.toInstant(), period.expiry()))
                         .mapToLong(left -> left.minusNanos(1).toDays() + 1)
@@ -111,7 +114,7 @@ public final class ExpiryLockPlanner {
         return counted.compareTo(policy.lock()) > 0 ? counted : policy.lock();
     }
 
-    private static List<Period> periods(Retention retention, ZonedDateTime now) {
+    private static List<Period> currentPeriods(Retention retention, ZonedDateTime now) {
         LocalDate day = now.toLocalDate();
         ZoneId zone = now.getZone();
         return Stream.of(
@@ -133,7 +136,7 @@ public final class ExpiryLockPlanner {
                 first.plus(count, unit).atStartOfDay(zone).toInstant());
     }
 
-    private static List<Earlier> earlier(
+    private static List<Earlier> earlierBackups(
             ClusterState state,
             Client client,
             Job backup,
@@ -158,7 +161,7 @@ public final class ExpiryLockPlanner {
                     client.view().name(),
                     e.getMessage());
         }
-        String sources = String.join("\n", JobPlanner.parts(input));
+        String sources = String.join("\n", JobPlanner.listedSources(input));
 
         Set<UUID> lost = state.lostPieces();
         return rows.values().stream()
@@ -166,7 +169,7 @@ public final class ExpiryLockPlanner {
                         row.optional().getOrDefault(CatalogRecord.SOURCES, "").equals(sources))
                 .filter(row -> !row.optional().containsKey(CatalogRecord.IMPORTED))
                 .filter(row ->
-                        StateQueries.uuid(row.optional().getOrDefault("job", ""))
+                        StateQueries.parseUuid(row.optional().getOrDefault("job", ""))
                                 .filter(lost::contains)
                                 .isEmpty())
                 .map(row ->
@@ -190,10 +193,10 @@ public final class ExpiryLockPlanner {
 
     /** Returns {@code next} with the lock of the backup that it repeats or continues. */
     static Job withLockOf(Job first, Job next) {
-        return lockOf(first).map(lock -> with(next, lock)).orElse(next);
+        return lockOf(first).map(lock -> withLockParam(next, lock)).orElse(next);
     }
 
-    private static Job with(Job backup, Duration lock) {
+    private static Job withLockParam(Job backup, Duration lock) {
         return JobPlanner.withOutputParam(
                 backup, PolicyResource.LOCK, Retention.of(lock).toString());
     }

@@ -42,7 +42,7 @@ import java.util.stream.Stream;
  */
 public final class GroupRestorePlanner {
     /** Limited because every node holds the keys of open jobs in memory. */
-    static final int MOST_OPEN = 8;
+    static final int MAX_OPEN_JOBS = 8;
 
     private static final int ID_BYTES = 16;
 
@@ -56,12 +56,12 @@ public final class GroupRestorePlanner {
      */
     public static List<StateCommand> prepare(
             GroupPlan plan,
-            StateQueries lookup,
-            Function<UUID, CatalogRecord> rows,
-            String by,
+            StateQueries queries,
+            Function<UUID, CatalogRecord> rowLookup,
+            String operator,
             Instant now) {
         try {
-            return entries(plan, lookup, rows, by, now);
+            return buildCommands(plan, queries, rowLookup, operator, now);
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -70,11 +70,11 @@ public final class GroupRestorePlanner {
         }
     }
 
-    private static List<StateCommand> entries(
+    private static List<StateCommand> buildCommands(
             GroupPlan plan,
-            StateQueries lookup,
-            Function<UUID, CatalogRecord> rows,
-            String by,
+            StateQueries queries,
+            Function<UUID, CatalogRecord> rowLookup,
+            String operator,
             Instant now)
             throws InvalidProtocolBufferException {
         List<TagRule> rules = plan.rules().stream().map(GroupRule::checked).toList();
@@ -91,12 +91,12 @@ public final class GroupRestorePlanner {
                         && plan.retrySeconds() <= GroupRestoreOrderCrypto.LIFE.toSeconds(),
                 "devices can be tried again for at most "
                         + TimeSpan.of(GroupRestoreOrderCrypto.LIFE));
-        requireRoom(lookup.state(), plan.id());
-        List<CatalogRecord> pieces = plan.pieces().stream().map(rows).toList();
+        requireBelowJobLimit(queries.state(), plan.id());
+        List<CatalogRecord> pieces = plan.pieces().stream().map(rowLookup).toList();
         List<ReferenceBackup> references =
-                pieces.stream().map(row -> reference(lookup, plan, row)).toList();
+                pieces.stream().map(row -> toReferenceBackup(queries, plan, row)).toList();
         String order = plan.order();
-        Instant lapses = now.plus(GroupRestoreOrderCrypto.LIFE);
+        Instant expiry = now.plus(GroupRestoreOrderCrypto.LIFE);
         if (order != null) {
             GroupRestoreOrderCrypto.Terms signed =
                     GroupRestoreOrderCrypto.read(
@@ -104,59 +104,59 @@ public final class GroupRestorePlanner {
             require(
                     signed.job().equals(plan.id())
                             && signed.rules().equals(rules)
-                            && hasRoots(signed, pieces),
+                            && rootsMatch(signed, pieces),
                     "it does not match the signed request");
             require(
                     signed.end().isAfter(now),
                     "the signed request has expired; is your clock right?");
-            lapses = Collections.min(List.of(lapses, signed.end()));
+            expiry = Collections.min(List.of(expiry, signed.end()));
         }
-        List<Device> devices = devices(lookup, plan);
+        List<Device> devices = targetDevices(queries, plan);
         GroupRestoreRecord job =
                 new GroupRestoreRecord(
                         plan.id(),
-                        GroupRestoreRecord.find(lookup.state(), plan.id())
+                        GroupRestoreRecord.find(queries.state(), plan.id())
                                 .map(GroupRestoreRecord::version)
                                 .orElse(StateCommand.NEW),
                         new GroupRestoreRecord.Terms(
                                 plan.referenceGroup(),
                                 plan.to(),
-                                by,
+                                operator,
                                 order == null,
                                 references,
-                                vouching(lookup, pieces, by),
+                                attesters(queries, pieces, operator),
                                 plan.rules(),
                                 plan.retrySeconds(),
                                 order == null ? "" : order,
                                 devices.size(),
                                 ChronoUnit.MICROS.between(Instant.EPOCH, now),
-                                ChronoUnit.MICROS.between(Instant.EPOCH, lapses)),
+                                ChronoUnit.MICROS.between(Instant.EPOCH, expiry)),
                         new GroupRestoreRecord.Progress(GroupState.PREPARED, 0, 0));
         return Stream.concat(
-                        Stream.of(job.write(GroupState.PREPARED)),
-                        IntStream.range(0, job.pages())
-                                .mapToObj(page -> job.writePage(page, devices)))
+                        Stream.of(job.updateCommand(GroupState.PREPARED)),
+                        IntStream.range(0, job.pageCount())
+                                .mapToObj(page -> job.writePageCommand(page, devices)))
                 .toList();
     }
 
-    private static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new IllegalArgumentException(otherwise);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
         }
     }
 
-    private static void requireRoom(ClusterState state, UUID id) {
+    private static void requireBelowJobLimit(ClusterState state, UUID id) {
         if (GroupRestoreRecord.all(state).stream()
                         .filter(job -> !job.state().hasEnded() && !job.id().equals(id))
                         .count()
-                >= MOST_OPEN) {
+                >= MAX_OPEN_JOBS) {
             throw refused(
-                    MOST_OPEN + " group restores have not ended",
+                    MAX_OPEN_JOBS + " group restores have not ended",
                     "Wait, or cancel one; see: holdfast group restores");
         }
     }
 
-    private static boolean hasRoots(
+    private static boolean rootsMatch(
             GroupRestoreOrderCrypto.Terms signed, List<CatalogRecord> pieces) {
         return signed.references().stream()
                 .map(reference -> WireCodec.chunkId(reference.getRoot()).toString())
@@ -167,11 +167,11 @@ public final class GroupRestorePlanner {
                                 .toList());
     }
 
-    private static ReferenceBackup reference(
-            StateQueries lookup, GroupPlan plan, CatalogRecord row) {
+    private static ReferenceBackup toReferenceBackup(
+            StateQueries queries, GroupPlan plan, CatalogRecord row) {
         String tag = row.optional().get(TagRule.FIELD);
         Optional<ClientResource> client =
-                lookup.client(row.client())
+                queries.client(row.client())
                         .map(Client::view)
                         .filter(c -> c.group().equals(plan.referenceGroup()));
         if (tag == null || client.isEmpty()) {
@@ -184,7 +184,7 @@ public final class GroupRestorePlanner {
                     "See: holdfast backups");
         }
         // One compromised reference device would configure all devices of its kind.
-        boolean revoked = lookup.state().revokedSince().test(row.client(), row.backupTimeMicros());
+        boolean revoked = queries.state().revokedSince().test(row.client(), row.backupTimeMicros());
         if (revoked && !plan.chosen()) {
             throw refused(
                     "reference device "
@@ -196,29 +196,29 @@ public final class GroupRestorePlanner {
                 row.piece(), client.get().name(), tag, Moment.of(row.backupTimeMicros()), revoked);
     }
 
-    private static List<Attester> vouching(
-            StateQueries lookup, List<CatalogRecord> pieces, String by) {
+    private static List<Attester> attesters(
+            StateQueries queries, List<CatalogRecord> pieces, String operator) {
         return Stream.concat(
                         pieces.stream()
                                 .map(row ->
                                         Attester.of(
                                                 PeerIdentity.AGENT + "/" + row.client(),
                                                 "Reference device "
-                                                        + lookup.client(row.client())
+                                                        + queries.client(row.client())
                                                                 .orElseThrow()
                                                                 .view()
                                                                 .name(),
-                                                lookup.state())),
+                                                queries.state())),
                         Stream.of(
                                 Attester.of(
-                                        PeerIdentity.OPERATOR + "/" + by,
-                                        "Operator " + by,
-                                        lookup.state())))
+                                        PeerIdentity.OPERATOR + "/" + operator,
+                                        "Operator " + operator,
+                                        queries.state())))
                 .toList();
     }
 
     /** Returns the group's clients except retired ones. Those that cannot be restored are listed as skipped, with the reason. */
-    private static List<Device> devices(StateQueries lookup, GroupPlan plan) {
+    private static List<Device> targetDevices(StateQueries queries, GroupPlan plan) {
         Map<UUID, String> pads = new HashMap<>();
         for (String key : plan.keys()) {
             ByteString bytes = ByteString.copyFrom(Base64.getDecoder().decode(key));
@@ -233,7 +233,7 @@ public final class GroupRestorePlanner {
                     Base64.getEncoder().encodeToString(bytes.substring(ID_BYTES).toByteArray()));
         }
         List<Client> clients =
-                lookup.clients().stream()
+                queries.clients().stream()
                         .filter(c -> c.view().group().equals(plan.to()) && !c.view().retired())
                         .toList();
         if (clients.stream().noneMatch(c -> c.view().isDevice())
@@ -247,23 +247,23 @@ public final class GroupRestorePlanner {
                     "See: holdfast client list");
         }
         return clients.stream()
-                .map(c -> device(c, plan.order() == null, pads.getOrDefault(c.id(), "")))
+                .map(c -> initialStatus(c, plan.order() == null, pads.getOrDefault(c.id(), "")))
                 .toList();
     }
 
-    private static Device device(Client client, boolean dryRun, String pads) {
+    private static Device initialStatus(Client client, boolean dryRun, String pads) {
         Device device = new Device(client.id(), pads, DeviceResult.WAITING, "", 0, "");
         if (!client.view().isDevice()) {
-            return device.with(
+            return device.withResult(
                     DeviceResult.SKIPPED, "It is not a device: its method is not 'settings'");
         }
         return dryRun || !pads.isEmpty()
                 ? device
-                : device.with(
+                : device.withResult(
                         DeviceResult.SKIPPED, "It had not joined when the request was signed");
     }
 
-    private static ApiException refused(String why, String next) {
-        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + why, next);
+    private static ApiException refused(String reason, String advice) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused: " + reason, advice);
     }
 }

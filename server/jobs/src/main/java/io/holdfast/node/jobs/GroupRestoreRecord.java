@@ -45,12 +45,12 @@ import java.util.zip.InflaterInputStream;
  *
  * @param version the version of the job's resource
  */
-public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress course) {
-    static final int PAGE = 250;
+public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress progress) {
+    static final int DEVICES_PER_PAGE = 250;
 
-    private static final String TERMS = "terms";
-    private static final String COURSE = "course";
-    private static final String DEVICES = "devices";
+    private static final String TERMS_KEY = "terms";
+    private static final String PROGRESS_KEY = "course";
+    private static final String DEVICES_KEY = "devices";
 
     /**
      * The parameters of the request.
@@ -127,16 +127,17 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     public record Device(
             UUID client, String pads, DeviceResult result, String tag, int tries, String message) {
         /** Returns a copy with another result. A final result drops the pads. */
-        public Device with(DeviceResult now, String why) {
-            return new Device(client, now.isOpen() ? pads : "", now, tag, tries, why);
+        public Device withResult(DeviceResult newResult, String newMessage) {
+            return new Device(
+                    client, newResult.isOpen() ? pads : "", newResult, tag, tries, newMessage);
         }
 
-        Device tried() {
+        Device withAttemptCounted() {
             return new Device(client, pads, result, tag, tries + 1, message);
         }
 
-        Device tagged(String said) {
-            return new Device(client, pads, result, said, tries, message);
+        Device withTag(String reportedTag) {
+            return new Device(client, pads, result, reportedTag, tries, message);
         }
 
         Device withoutPads() {
@@ -162,20 +163,20 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
 
     private static Optional<GroupRestoreRecord> of(VersionedResource stored) {
         Resource resource = stored.resource();
-        String terms = resource.info().get(TERMS);
+        String terms = resource.info().get(TERMS_KEY);
         return resource.type() != Resource.Type.GROUP_RESTORE || terms == null
                 ? Optional.empty()
                 : Optional.of(
                         new GroupRestoreRecord(
                                 resource.id(),
                                 stored.version(),
-                                json(terms, new TypeReference<Terms>() {}),
-                                json(
-                                        resource.info().getOrDefault(COURSE, ""),
+                                parseJson(terms, new TypeReference<Terms>() {}),
+                                parseJson(
+                                        resource.info().getOrDefault(PROGRESS_KEY, ""),
                                         new TypeReference<Progress>() {})));
     }
 
-    private static <T> T json(String text, TypeReference<T> type) {
+    private static <T> T parseJson(String text, TypeReference<T> type) {
         try {
             return ApiJson.read(text, type);
         } catch (JsonProcessingException e) {
@@ -185,11 +186,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     public GroupState state() {
-        return course.state;
+        return progress.state;
     }
 
     /** Returns the name of an attester that was revoked since the job was prepared. */
-    Optional<String> revoked(ClusterState state) {
+    Optional<String> revokedAttester(ClusterState state) {
         return terms.vouching.stream()
                 .filter(one ->
                         Attester.of(one.subject, one.who, state).revocations > one.revocations)
@@ -198,19 +199,19 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     /** Returns the command that stores new progress. It is refused if the job's resource has changed since it was read. */
-    public StateCommand write(Progress next) {
+    public StateCommand updateCommand(Progress next) {
         Terms kept = next.state.hasEnded() ? terms.withoutOrder() : terms;
         return new StateCommand.PutResource(
                 resource(
                         id,
                         id.toString(),
-                        Map.of(TERMS, ApiJson.print(kept), COURSE, ApiJson.print(next))),
+                        Map.of(TERMS_KEY, ApiJson.print(kept), PROGRESS_KEY, ApiJson.print(next))),
                 version);
     }
 
     /** Returns the command that changes only the job's state. */
-    public StateCommand write(GroupState next) {
-        return write(new Progress(next, course.leaders, course.endedMicros));
+    public StateCommand updateCommand(GroupState next) {
+        return updateCommand(new Progress(next, progress.leaders, progress.endedMicros));
     }
 
     private static Resource resource(UUID id, String name, Map<String, String> info) {
@@ -218,8 +219,8 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 id, "", "", name, Resource.Type.GROUP_RESTORE, info, Optional.empty(), Map.of());
     }
 
-    public int pages() {
-        return Math.ceilDiv(terms.devices, PAGE);
+    public int pageCount() {
+        return Math.ceilDiv(terms.devices, DEVICES_PER_PAGE);
     }
 
     private UUID pageId(int page) {
@@ -227,20 +228,23 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     private Stream<Resource> storedPages(ClusterState state) {
-        return IntStream.range(0, pages())
+        return IntStream.range(0, pageCount())
                 .mapToObj(page -> state.resource(pageId(page)))
                 .flatMap(Optional::stream)
                 .map(VersionedResource::resource);
     }
 
     /** Pages may be missing if a leader was lost while writing them. */
-    public boolean isWhole(ClusterState state) {
-        return storedPages(state).count() == pages();
+    public boolean hasAllPages(ClusterState state) {
+        return storedPages(state).count() == pageCount();
     }
 
     /** Returns the command that stores one page of devices, with counts per result so that listings need not unpack it. */
-    public StateCommand writePage(int page, List<Device> all) {
-        List<Device> devices = all.subList(page * PAGE, Math.min(all.size(), (page + 1) * PAGE));
+    public StateCommand writePageCommand(int page, List<Device> allDevices) {
+        List<Device> devices =
+                allDevices.subList(
+                        page * DEVICES_PER_PAGE,
+                        Math.min(allDevices.size(), (page + 1) * DEVICES_PER_PAGE));
         Map<String, String> info = new TreeMap<>();
         devices.stream()
                 .collect(Collectors.groupingBy(Device::result, Collectors.counting()))
@@ -251,7 +255,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        info.put(DEVICES, Base64.getEncoder().encodeToString(packed.toByteArray()));
+        info.put(DEVICES_KEY, Base64.getEncoder().encodeToString(packed.toByteArray()));
         return new StateCommand.PutResource(
                 resource(pageId(page), id + "/" + page, info), StateCommand.ANY_VERSION);
     }
@@ -261,11 +265,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     private static List<Device> unpack(Resource page) {
-        byte[] packed = Base64.getDecoder().decode(page.info().getOrDefault(DEVICES, ""));
+        byte[] packed = Base64.getDecoder().decode(page.info().getOrDefault(DEVICES_KEY, ""));
         try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(packed))) {
             // One device takes at most 3 kB of JSON.
-            return json(
-                    new String(in.readNBytes(PAGE << 12), StandardCharsets.UTF_8),
+            return parseJson(
+                    new String(in.readNBytes(DEVICES_PER_PAGE << 12), StandardCharsets.UTF_8),
                     new TypeReference<List<Device>>() {});
         } catch (IOException e) {
             throw new UncheckedIOException(
@@ -274,7 +278,7 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     /** Returns the commands that delete the job. Pages go first, so that none is orphaned. */
-    public List<StateCommand> removal(ClusterState state) {
+    public List<StateCommand> deleteCommands(ClusterState state) {
         return Stream.concat(storedPages(state).map(Resource::id), Stream.of(id))
                 .<StateCommand>map(
                         one -> new StateCommand.DeleteResource(one, StateCommand.ANY_VERSION))
@@ -286,11 +290,11 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
     }
 
     /** Converts the job to its API representation. */
-    public GroupRestore view(ClusterState state, boolean withDevices) {
+    public GroupRestore toView(ClusterState state, boolean withDevices) {
         Map<DeviceResult, Integer> counts = new TreeMap<>();
         storedPages(state)
                 .flatMap(page -> page.info().entrySet().stream())
-                .filter(field -> !field.getKey().equals(DEVICES))
+                .filter(field -> !field.getKey().equals(DEVICES_KEY))
                 .forEach(count ->
                         counts.merge(
                                 DeviceResult.valueOf(count.getKey()),
@@ -305,16 +309,18 @@ public record GroupRestoreRecord(UUID id, long version, Terms terms, Progress co
                 terms.to,
                 terms.by,
                 Moment.of(terms.preparedMicros),
-                course.endedMicros == 0 ? null : Moment.of(course.endedMicros),
+                progress.endedMicros == 0 ? null : Moment.of(progress.endedMicros),
                 terms.references,
                 terms.rules,
                 counts,
                 withDevices
-                        ? devices(state).stream().map(device -> view(state, rules, device)).toList()
+                        ? devices(state).stream()
+                                .map(device -> toView(state, rules, device))
+                                .toList()
                         : List.of());
     }
 
-    private GroupDevice view(ClusterState state, List<TagRule> rules, Device device) {
+    private GroupDevice toView(ClusterState state, List<TagRule> rules, Device device) {
         return new GroupDevice(
                 device.client,
                 state.resource(device.client)

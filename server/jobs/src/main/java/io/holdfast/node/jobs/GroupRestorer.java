@@ -56,21 +56,21 @@ import org.slf4j.LoggerFactory;
  * starts when this leader picks up the job, so an outage does not consume it.
  */
 public final class GroupRestorer implements Runnable {
-    static final int AT_ONCE = 256;
+    static final int MAX_CONCURRENT_DEVICES = 256;
 
     /** How many ended jobs the cluster state retains. Dry runs are counted separately. */
-    static final int KEPT = 10;
+    static final int MAX_ENDED_JOBS = 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupRestorer.class);
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
-    private static final long WRITE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+    private static final long WRITE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ActiveSite site;
-    private final DeviceConnection.Factory dial;
+    private final DeviceConnection.Factory connectionFactory;
     private final SecurityAlarmSink alarms;
     private final Audit audit;
     private final InstantSource clock;
-    private final Map<UUID, Pace> paces = new HashMap<>();
+    private final Map<UUID, Pace> retrySchedules = new HashMap<>();
 
     /** The site that this node leads. */
     interface ActiveSite {
@@ -80,33 +80,33 @@ public final class GroupRestorer implements Runnable {
         void write(StateCommand command);
 
         /** Whether this node may currently send commands to devices. */
-        boolean commands();
+        boolean mayCommand();
 
         /** Reads the frames of a reference backup. */
-        SettingsPiece piece(UUID id) throws RemoteException;
+        SettingsPiece fetchPiece(UUID id) throws RemoteException;
     }
 
     /** A job's retry schedule. */
-    private record Pace(Instant next, Duration pause, Instant last) {}
+    private record Pace(Instant nextPass, Duration delay, Instant deadline) {}
 
     GroupRestorer(
             ActiveSite site,
-            DeviceConnection.Factory dial,
+            DeviceConnection.Factory connectionFactory,
             SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock) {
         this.site = site;
-        this.dial = dial;
+        this.connectionFactory = connectionFactory;
         this.alarms = alarms;
         this.audit = audit;
         this.clock = clock;
     }
 
     /** Returns a factory that creates a restorer each time this node becomes leader. */
-    public static Supplier<Runnable> of(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            BooleanSupplier commands,
+    public static Supplier<Runnable> factory(
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            BooleanSupplier mayCommand,
             SecurityAlarmSink alarms,
             Audit audit,
             InstantSource clock) {
@@ -114,27 +114,29 @@ public final class GroupRestorer implements Runnable {
                 new ActiveSite() {
                     @Override
                     public ClusterState state() {
-                        return log.state();
+                        return stateStore.state();
                     }
 
                     @Override
                     public void write(StateCommand command) {
-                        log.submit(command);
+                        stateStore.submit(command);
                     }
 
                     @Override
-                    public boolean commands() {
-                        return commands.getAsBoolean();
+                    public boolean mayCommand() {
+                        return mayCommand.getAsBoolean();
                     }
 
                     @Override
-                    public SettingsPiece piece(UUID id) throws RemoteException {
-                        StateQueries lookup = StateQueries.in(log.state());
+                    public SettingsPiece fetchPiece(UUID id) throws RemoteException {
+                        StateQueries queries = StateQueries.of(stateStore.state());
                         return DeviceSettingsJobRunner.fetch(
-                                peers, lookup, peers.catalogRow(lookup, id));
+                                rpcClients, queries, rpcClients.catalogRow(queries, id));
                     }
                 };
-        return () -> new GroupRestorer(site, DeviceConnection.over(peers), alarms, audit, clock);
+        return () ->
+                new GroupRestorer(
+                        site, DeviceConnection.grpcFactory(rpcClients), alarms, audit, clock);
     }
 
     /** Advances all open jobs, oldest first. Blocks until their due passes are done. */
@@ -143,11 +145,11 @@ public final class GroupRestorer implements Runnable {
         try {
             for (GroupRestoreRecord job : GroupRestoreRecord.all(site.state()).reversed()) {
                 if (!job.state().hasEnded() && mayWork()) {
-                    advance(now(job));
+                    advance(reload(job));
                 }
             }
         } catch (ApiException e) {
-            paces.clear(); // results may be lost, as after a leader change
+            retrySchedules.clear(); // results may be lost, as after a leader change
             LOG.info("Group restores continue in the next round: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -156,32 +158,32 @@ public final class GroupRestorer implements Runnable {
 
     /** False during a switchover, which waits for writes to stop. The other site then continues the jobs. */
     private boolean mayWork() {
-        return site.commands() && site.state().draining().isEmpty();
+        return site.mayCommand() && site.state().draining().isEmpty();
     }
 
-    private GroupRestoreRecord now(GroupRestoreRecord job) {
+    private GroupRestoreRecord reload(GroupRestoreRecord job) {
         return GroupRestoreRecord.find(site.state(), job.id()).orElse(job);
     }
 
     private void advance(GroupRestoreRecord job) throws InterruptedException {
-        boolean lapsed = micros() > job.terms().lapsesMicros();
-        Optional<String> revoked = job.revoked(site.state());
+        boolean expired = nowMicros() > job.terms().lapsesMicros();
+        Optional<String> revoked = job.revokedAttester(site.state());
         if (revoked.isPresent()) {
             end(job, revoked.get() + " was revoked, and that has ended the job");
-        } else if (job.state() == GroupState.CANCELLING || lapsed) {
+        } else if (job.state() == GroupState.CANCELLING || expired) {
             end(
                     job,
-                    lapsed
+                    expired
                             ? "The request expired before its turn"
                             : "The job was cancelled before its turn");
         } else if (job.state() == GroupState.RUNNING) {
-            if (!paces.containsKey(job.id())) {
+            if (!retrySchedules.containsKey(job.id())) {
                 site.write(
-                        job.write(
+                        job.updateCommand(
                                 new GroupRestoreRecord.Progress(
-                                        GroupState.RUNNING, job.course().leaders() + 1, 0)));
+                                        GroupState.RUNNING, job.progress().leaders() + 1, 0)));
                 Instant now = clock.instant();
-                paces.put(
+                retrySchedules.put(
                         job.id(),
                         new Pace(
                                 now,
@@ -189,86 +191,89 @@ public final class GroupRestorer implements Runnable {
                                 now.plusSeconds(job.terms().retrySeconds())));
                 LOG.info("Group restore {} of {} devices started", job.id(), job.terms().devices());
             }
-            passIfDue(now(job), Objects.requireNonNull(paces.get(job.id())));
+            runPassIfDue(reload(job), Objects.requireNonNull(retrySchedules.get(job.id())));
         }
     }
 
-    private void passIfDue(GroupRestoreRecord job, Pace pace) throws InterruptedException {
-        if (clock.instant().isBefore(pace.next())) {
+    private void runPassIfDue(GroupRestoreRecord job, Pace pace) throws InterruptedException {
+        if (clock.instant().isBefore(pace.nextPass())) {
             return;
         }
         List<Device> devices = new ArrayList<>(job.devices(site.state()));
-        if (!pass(job, devices)) {
+        if (!runPass(job, devices)) {
             return;
         }
         Instant now = clock.instant();
         if (devices.stream().noneMatch(device -> device.result().isOpen())
-                || !now.isBefore(pace.last())) {
-            end(now(job), "");
+                || !now.isBefore(pace.deadline())) {
+            end(reload(job), "");
             return;
         }
-        Duration pause = Collections.min(List.of(pace.pause().multipliedBy(2), LONGEST_PAUSE));
-        paces.put(
+        Duration pause = Collections.min(List.of(pace.delay().multipliedBy(2), MAX_RETRY_DELAY));
+        retrySchedules.put(
                 job.id(),
                 new Pace(
-                        Collections.min(List.of(now.plus(pause), pace.last())),
+                        Collections.min(List.of(now.plus(pause), pace.deadline())),
                         pause,
-                        pace.last()));
+                        pace.deadline()));
     }
 
-    private record Visited(int place, Device device) {}
+    private record Visited(int index, Device device) {}
 
     /**
      * Tries each open device, unless the job is stopped meanwhile.
      *
      * @return whether all were tried
      */
-    private boolean pass(GroupRestoreRecord job, List<Device> devices) throws InterruptedException {
-        DeviceRestoreSteps visits =
+    private boolean runPass(GroupRestoreRecord job, List<Device> devices)
+            throws InterruptedException {
+        DeviceRestoreSteps steps =
                 new DeviceRestoreSteps(
                         job,
-                        job.terms().references().stream().map(this::carry).toList(),
-                        dial,
+                        job.terms().references().stream().map(this::loadReference).toList(),
+                        connectionFactory,
                         alarms);
         Deque<Integer> due =
                 IntStream.range(0, devices.size())
-                        .filter(place -> devices.get(place).result().isOpen())
+                        .filter(index -> devices.get(index).result().isOpen())
                         .boxed()
                         .collect(Collectors.toCollection(ArrayDeque::new));
-        int revocations = revocations();
-        if (job.revoked(site.state()).isPresent()) {
+        int revocations = revocationCount();
+        if (job.revokedAttester(site.state()).isPresent()) {
             return false;
         }
         BitSet changed = new BitSet();
-        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+        ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
         try {
-            CompletionService<Visited> done = new ExecutorCompletionService<>(threads);
+            CompletionService<Visited> done = new ExecutorCompletionService<>(executor);
             long written = System.nanoTime();
-            int underWay = 0;
+            int inFlight = 0;
             while (true) {
-                while (underWay < AT_ONCE
+                while (inFlight < MAX_CONCURRENT_DEVICES
                         && !due.isEmpty()
-                        && goesOn(job)
-                        && revocations() == revocations) {
-                    int place = due.removeFirst();
-                    Device device = devices.get(place);
-                    StateQueries lookup = StateQueries.in(site.state());
-                    var _ = done.submit(() -> new Visited(place, visits.visit(lookup, device)));
-                    underWay++;
+                        && shouldContinue(job)
+                        && revocationCount() == revocations) {
+                    int index = due.removeFirst();
+                    Device device = devices.get(index);
+                    StateQueries queries = StateQueries.of(site.state());
+                    var _ =
+                            done.submit(() ->
+                                    new Visited(index, steps.attemptRestore(queries, device)));
+                    inFlight++;
                 }
-                if (underWay == 0) {
-                    write(job, devices, changed);
+                if (inFlight == 0) {
+                    writePages(job, devices, changed);
                     return due.isEmpty();
                 }
-                Future<Visited> next = done.poll(WRITE_NANOS, TimeUnit.NANOSECONDS);
+                Future<Visited> next = done.poll(WRITE_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
                 if (next != null) {
-                    underWay--;
+                    inFlight--;
                     Visited visited = next.get();
-                    devices.set(visited.place(), visited.device());
-                    changed.set(visited.place() / GroupRestoreRecord.PAGE);
+                    devices.set(visited.index(), visited.device());
+                    changed.set(visited.index() / GroupRestoreRecord.DEVICES_PER_PAGE);
                 }
-                if (System.nanoTime() - written >= WRITE_NANOS) {
-                    write(job, devices, changed);
+                if (System.nanoTime() - written >= WRITE_INTERVAL_NANOS) {
+                    writePages(job, devices, changed);
                     written = System.nanoTime();
                 }
             }
@@ -276,17 +281,17 @@ public final class GroupRestorer implements Runnable {
             throw new IllegalStateException(
                     "A device of group restore " + job.id() + " cannot be tried", e.getCause());
         } finally {
-            threads.shutdownNow();
+            executor.shutdownNow();
         }
     }
 
     /** A change of this count ends a pass; the next round checks who was revoked. */
-    private int revocations() {
+    private int revocationCount() {
         return site.state().resources(Resource.Type.REVOCATION).size();
     }
 
     /** Whether work is allowed and the job's resource is unchanged. Others change it only to cancel the job. */
-    private boolean goesOn(GroupRestoreRecord job) {
+    private boolean shouldContinue(GroupRestoreRecord job) {
         return mayWork()
                 && job.state() == GroupState.RUNNING
                 && site.state()
@@ -295,21 +300,21 @@ public final class GroupRestorer implements Runnable {
                         .isPresent();
     }
 
-    private DeviceRestoreSteps.LoadedReference carry(ReferenceBackup reference) {
+    private DeviceRestoreSteps.LoadedReference loadReference(ReferenceBackup reference) {
         try {
-            return new DeviceRestoreSteps.LoadedReference(site.piece(reference.piece()), "");
+            return new DeviceRestoreSteps.LoadedReference(site.fetchPiece(reference.piece()), "");
         } catch (RemoteException | ApiException e) {
             return new DeviceRestoreSteps.LoadedReference(
                     null,
                     "The backup of "
                             + reference.client()
                             + " cannot be read: "
-                            + AgentReportTruncator.line(e.getMessage()));
+                            + AgentReportTruncator.truncateLine(e.getMessage()));
         }
     }
 
-    private void write(GroupRestoreRecord job, List<Device> devices, BitSet pages) {
-        pages.stream().forEach(page -> site.write(job.writePage(page, devices)));
+    private void writePages(GroupRestoreRecord job, List<Device> devices, BitSet pages) {
+        pages.stream().forEach(page -> site.write(job.writePageCommand(page, devices)));
         pages.clear();
     }
 
@@ -318,23 +323,26 @@ public final class GroupRestorer implements Runnable {
      *
      * @param untriedMessage the message for devices that were never tried
      */
-    private void end(GroupRestoreRecord job, String untried) {
-        if (!job.isWhole(site.state())) {
-            job.removal(site.state()).forEach(site::write);
+    private void end(GroupRestoreRecord job, String untriedMessage) {
+        if (!job.hasAllPages(site.state())) {
+            job.deleteCommands(site.state()).forEach(site::write);
             return;
         }
         // This leader knows everything that was sent only if no other leader worked on the job.
-        boolean unsure =
+        boolean resultsMayBeLost =
                 !job.terms().dryRun()
-                        && job.course().leaders() > (paces.containsKey(job.id()) ? 1 : 0);
+                        && job.progress().leaders()
+                                > (retrySchedules.containsKey(job.id()) ? 1 : 0);
         List<Device> before = job.devices(site.state());
         List<Device> devices =
-                before.stream().map(device -> last(device, untried, unsure)).toList();
+                before.stream()
+                        .map(device -> withFinalResult(device, untriedMessage, resultsMayBeLost))
+                        .toList();
         BitSet changed = new BitSet();
         IntStream.range(0, devices.size())
-                .filter(place -> !devices.get(place).equals(before.get(place)))
-                .forEach(place -> changed.set(place / GroupRestoreRecord.PAGE));
-        write(job, devices, changed);
+                .filter(index -> !devices.get(index).equals(before.get(index)))
+                .forEach(index -> changed.set(index / GroupRestoreRecord.DEVICES_PER_PAGE));
+        writePages(job, devices, changed);
         GroupState state =
                 job.state() != GroupState.RUNNING
                         ? GroupState.CANCELLED
@@ -342,27 +350,29 @@ public final class GroupRestorer implements Runnable {
                                 ? GroupState.COMPLETE
                                 : GroupState.INCOMPLETE;
         site.write(
-                job.write(
-                        new GroupRestoreRecord.Progress(state, job.course().leaders(), micros())));
-        paces.remove(job.id());
-        tell(now(job).view(site.state(), false));
+                job.updateCommand(
+                        new GroupRestoreRecord.Progress(
+                                state, job.progress().leaders(), nowMicros())));
+        retrySchedules.remove(job.id());
+        auditOutcome(reload(job).toView(site.state(), false));
         GroupRestoreRecord.all(site.state()).stream()
                 .filter(old ->
                         old.state().hasEnded() && old.terms().dryRun() == job.terms().dryRun())
-                .skip(KEPT)
-                .forEach(old -> old.removal(site.state()).forEach(site::write));
+                .skip(MAX_ENDED_JOBS)
+                .forEach(old -> old.deleteCommands(site.state()).forEach(site::write));
     }
 
-    private static Device last(Device device, String untried, boolean unsure) {
-        String why = device.message().isEmpty() ? untried : device.message();
+    private static Device withFinalResult(
+            Device device, String untriedMessage, boolean resultsMayBeLost) {
+        String why = device.message().isEmpty() ? untriedMessage : device.message();
         Device last =
                 !device.result().isOpen()
                         ? device
-                        : unsure
-                                ? device.with(DeviceResult.UNKNOWN, why)
+                        : resultsMayBeLost
+                                ? device.withResult(DeviceResult.UNKNOWN, why)
                                 : device.result() != DeviceResult.WAITING
                                         ? device
-                                        : device.with(
+                                        : device.withResult(
                                                 device.tries() == 0
                                                         ? DeviceResult.SKIPPED
                                                         : DeviceResult.FAILED,
@@ -370,7 +380,7 @@ public final class GroupRestorer implements Runnable {
         return last.withoutPads();
     }
 
-    private void tell(GroupRestore job) {
+    private void auditOutcome(GroupRestore job) {
         String detail =
                 (job.dryRun() ? "dry run " : "job ")
                         + job.id()
@@ -388,7 +398,7 @@ public final class GroupRestorer implements Runnable {
                         detail));
     }
 
-    private long micros() {
+    private long nowMicros() {
         return ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
     }
 }

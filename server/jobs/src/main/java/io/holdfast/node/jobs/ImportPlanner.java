@@ -21,22 +21,22 @@ import java.util.regex.Pattern;
 
 /** Builds the job of an import. As for any backup, its identifiers hold all that a new leader needs. Pure. */
 public final class ImportPlanner {
-    private static final String ORIGIN = "origin";
-    private static final String TIME = "time";
-    private static final String KEEP = "keep";
-    private static final String EXPIRY = "expiry";
-    private static final Pattern ORIGIN_FORM = Pattern.compile("[\\w-]{1,20}/[\\w-]{1,100}");
+    private static final String ORIGIN_PARAM = "origin";
+    private static final String TIME_PARAM = "time";
+    private static final String KEEP_UNTIL_PARAM = "keep";
+    private static final String EXPIRY_PARAM = "expiry";
+    private static final Pattern ORIGIN_PATTERN = Pattern.compile("[\\w-]{1,20}/[\\w-]{1,100}");
 
     private ImportPlanner() {}
 
     /** @throws ApiException USAGE if the request's origin, time or sources are invalid */
-    public static Job job(
-            StateQueries lookup,
+    public static Job createJob(
+            StateQueries queries,
             StateQueries.Client client,
             ImportApi.ImportRequest request,
             UUID id,
             long nowMicros) {
-        if (!ORIGIN_FORM.matcher(request.origin()).matches()) {
+        if (!ORIGIN_PATTERN.matcher(request.origin()).matches()) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
                     "The origin is malformed",
@@ -53,15 +53,17 @@ public final class ImportPlanner {
         ClientResource sources = withSources(client.view(), request.sources());
         Identifier output =
                 JobPlanner.location(
-                        JobPlanner.backup(lookup, client, "/", id, JobPlanner.pieceFor(id)));
+                        JobPlanner.backup(queries, client, "/", id, JobPlanner.pieceIdFor(id)));
         List<Identifier.Param> params =
                 new ArrayList<>(
                         List.of(
-                                new KeyValue(ORIGIN, request.origin()),
-                                new KeyValue(TIME, Long.toString(request.timeMicros())),
-                                new KeyValue(KEEP, Long.toString(request.keepUntilMicros()))));
+                                new KeyValue(ORIGIN_PARAM, request.origin()),
+                                new KeyValue(TIME_PARAM, Long.toString(request.timeMicros())),
+                                new KeyValue(
+                                        KEEP_UNTIL_PARAM,
+                                        Long.toString(request.keepUntilMicros()))));
         Optional.ofNullable(request.expiryMicros())
-                .ifPresent(expiry -> params.add(new KeyValue(EXPIRY, expiry.toString())));
+                .ifPresent(expiry -> params.add(new KeyValue(EXPIRY_PARAM, expiry.toString())));
         sources.parts().forEach(part -> params.add(new KeyValue(Source.PARAM, part)));
         return new Job(
                 id,
@@ -98,21 +100,21 @@ public final class ImportPlanner {
 
     /** Returns an import's origin as {@code PROGRAM/ID}; empty for any other job. */
     public static Optional<String> origin(JobRecord job) {
-        return job.isImport() ? param(job, ORIGIN) : Optional.empty();
+        return job.isImport() ? param(job, ORIGIN_PARAM) : Optional.empty();
     }
 
     static long timeMicros(JobRecord job) {
-        return param(job, TIME).map(Long::parseLong).orElse(job.openedMicros());
+        return param(job, TIME_PARAM).map(Long::parseLong).orElse(job.openedMicros());
     }
 
-    static long expiryMicros(JobRecord job, long byPolicy) {
-        return param(job, EXPIRY)
+    static long expiryMicros(JobRecord job, long policyExpiryMicros) {
+        return param(job, EXPIRY_PARAM)
                 .map(Long::parseLong)
-                .orElse(Math.max(byPolicy, keepUntilMicros(job)));
+                .orElse(Math.max(policyExpiryMicros, keepUntilMicros(job)));
     }
 
     private static long keepUntilMicros(JobRecord job) {
-        return param(job, KEEP).map(Long::parseLong).orElse(0L);
+        return param(job, KEEP_UNTIL_PARAM).map(Long::parseLong).orElse(0L);
     }
 
     /**
@@ -120,12 +122,12 @@ public final class ImportPlanner {
      *
      * @param reported may include the sources, which are known only after an archive has been read
      */
-    static Map<String, String> fields(
+    static Map<String, String> catalogFields(
             JobRecord job, ClientResource client, Map<String, String> reported) {
         Map<String, String> fields = new TreeMap<>();
         fields.put(CatalogRecord.IMPORTED, origin(job).orElse(""));
         fields.put(CatalogRecord.KEEP_UNTIL, Long.toString(keepUntilMicros(job)));
-        if (!JobPlanner.covers(
+        if (!JobPlanner.coversAllSources(
                 reported.getOrDefault(CatalogRecord.SOURCES, "/").lines().toList(), client)) {
             fields.put(JobRecord.PARTIAL, "true");
         }

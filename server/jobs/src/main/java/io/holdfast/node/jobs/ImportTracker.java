@@ -12,42 +12,48 @@ import java.util.concurrent.TimeUnit;
 
 /** Collects what the command of an import reports, for the thread that follows its job. Thread-safe. */
 public final class ImportTracker {
-    private static final String SAYS = "The import says: ";
-    private static final Duration SILENCE = Duration.ofMinutes(2);
+    private static final String MESSAGE_PREFIX = "The import says: ";
+    private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(2);
 
-    private final JobProgressTracker journal;
+    private final JobProgressTracker progressTracker;
 
     /** An expiring cache, because a report may arrive before its job is followed, or after it has ended. */
-    private final Map<UUID, Reports> byJob =
+    private final Map<UUID, Reports> reportsByJob =
             CacheBuilder.newBuilder()
-                    .expireAfterAccess(SILENCE.multipliedBy(5))
+                    .expireAfterAccess(SILENCE_TIMEOUT.multipliedBy(5))
                     .<UUID, Reports>build()
                     .asMap();
 
     private static final class Reports {
         final BlockingQueue<Outcome> outcome = new ArrayBlockingQueue<>(1);
-        volatile long heardNanos = System.nanoTime();
+        volatile long lastReportNanos = System.nanoTime();
     }
 
-    ImportTracker(JobProgressTracker journal) {
-        this.journal = journal;
+    ImportTracker(JobProgressTracker progressTracker) {
+        this.progressTracker = progressTracker;
     }
 
-    private Reports of(UUID job) {
-        return byJob.computeIfAbsent(job, _ -> new Reports());
+    private Reports reportsOf(UUID job) {
+        return reportsByJob.computeIfAbsent(job, _ -> new Reports());
     }
 
     /** Records one event of an open import. Only the first outcome counts. */
     public void report(UUID job, JobEvent event) {
-        of(job).heardNanos = System.nanoTime();
+        reportsOf(job).lastReportNanos = System.nanoTime();
         switch (event.getEventCase()) {
-            case PROGRESS -> journal.progress(job, AgentReportTruncator.brief(event.getProgress()));
-            case LOG -> journal.line(job, AgentReportTruncator.brief(event.getLog(), SAYS));
+            case PROGRESS ->
+                    progressTracker.recordProgress(
+                            job, AgentReportTruncator.truncate(event.getProgress()));
+            case LOG ->
+                    progressTracker.appendLog(
+                            job, AgentReportTruncator.truncate(event.getLog(), MESSAGE_PREFIX));
             case OUTCOME -> {
                 var _ =
-                        of(job).outcome
+                        reportsOf(job)
+                                .outcome
                                 .offer(
-                                        AgentReportTruncator.brief(event.getOutcome(), SAYS)
+                                        AgentReportTruncator.truncate(
+                                                        event.getOutcome(), MESSAGE_PREFIX)
                                                 .toBuilder()
                                                 .addAllImported(
                                                         event.getOutcome().getImportedList())
@@ -58,25 +64,25 @@ public final class ImportTracker {
     }
 
     /** Ends an import that has no outcome yet. Its command learns of it with its next report. */
-    public void cancel(UUID job, String why) {
-        var _ = of(job).outcome.offer(ended(Outcome.State.CANCELLED, why));
+    public void cancel(UUID job, String reason) {
+        var _ = reportsOf(job).outcome.offer(outcome(Outcome.State.CANCELLED, reason));
     }
 
-    Outcome await(UUID job) throws InterruptedException {
+    Outcome awaitOutcome(UUID job) throws InterruptedException {
         while (true) {
-            Outcome outcome = of(job).outcome.poll(5, TimeUnit.SECONDS);
+            Outcome outcome = reportsOf(job).outcome.poll(5, TimeUnit.SECONDS);
             if (outcome != null) {
                 return outcome;
             }
-            if (System.nanoTime() - of(job).heardNanos > SILENCE.toNanos()) {
-                return ended(
+            if (System.nanoTime() - reportsOf(job).lastReportNanos > SILENCE_TIMEOUT.toNanos()) {
+                return outcome(
                         Outcome.State.FAILED,
                         "The import command has stopped reporting; run it again");
             }
         }
     }
 
-    private static Outcome ended(Outcome.State state, String message) {
+    private static Outcome outcome(Outcome.State state, String message) {
         return Outcome.newBuilder().setState(state).setMessage(message).build();
     }
 }

@@ -32,10 +32,10 @@ import java.util.stream.Stream;
  */
 public final class InPlaceRestores {
     /** The param of a restore's input for each source that it brings up to date. */
-    private static final String CONFIRMS = "confirms";
+    private static final String CONFIRMS_PARAM = "confirms";
 
     /** The param for each folder in those sources that has a newer backup of its own. */
-    private static final String OUTDATED = "outdated";
+    private static final String OUTDATED_PARAM = "outdated";
 
     /** A WAL backup that extends past another backup started at most this long before it. */
     private static final long MAX_WAL_JOB_MICROS = TimeUnit.HOURS.toMicros(2);
@@ -47,7 +47,7 @@ public final class InPlaceRestores {
      *
      * @param history the client's backups, newest first; may block. If it throws an ApiException, the restore confirms nothing
      */
-    public static Job withConfirmed(
+    public static Job withConfirmedSources(
             ClusterState state,
             StateQueries.Client target,
             Job restore,
@@ -55,9 +55,10 @@ public final class InPlaceRestores {
             Supplier<Stream<CatalogRow>> history) {
         List<String> sources =
                 MachinesInService.of(state, target.id())
-                        .unconfirmed(
-                                sources(restore, backup),
-                                MachinesInService.addressed(target.view(), state.epoch().site()),
+                        .unconfirmedSources(
+                                sourcesRestoredInPlace(restore, backup),
+                                MachinesInService.addressedMachine(
+                                        target.view(), state.epoch().site()),
                                 Long.MAX_VALUE);
         if (sources.isEmpty() || !backup.client().equals(target.id())) {
             return restore;
@@ -78,10 +79,10 @@ public final class InPlaceRestores {
         List<Identifier.Param> params = new ArrayList<>(pair.input().params());
         BackupFacts restored = BackupFactsReader.of(state, backup);
         for (String source : sources) {
-            if (isLast(restored, source, recent)) {
-                params.add(Identifier.keyValue(CONFIRMS, source));
+            if (hasLatestData(restored, source, recent)) {
+                params.add(Identifier.keyValue(CONFIRMS_PARAM, source));
                 newerFolders(restored, source, recent)
-                        .forEach(folder -> params.add(Identifier.keyValue(OUTDATED, folder)));
+                        .forEach(folder -> params.add(Identifier.keyValue(OUTDATED_PARAM, folder)));
             }
         }
         Identifier input =
@@ -94,13 +95,13 @@ public final class InPlaceRestores {
     }
 
     /** The backup whose changes a restore replaces with those of the other machine. */
-    static Optional<LateBackup> overwritten(ClusterState state, JobRecord restore) {
+    static Optional<LateBackup> overwrittenBackup(ClusterState state, JobRecord restore) {
         return LateBackup.of(state, restore.client())
                 .filter(late ->
                         BackupFacts.of(late.row()).machine().orElse(Site.LOCAL)
-                                == JobMachine.of(
+                                == JobMachine.siteOf(
                                         restore,
-                                        JobPlanner.clientOf(StateQueries.in(state), restore)
+                                        JobPlanner.clientOf(StateQueries.of(state), restore)
                                                 .view()))
                 .filter(late ->
                         late.sources().stream().anyMatch(source -> replacesPartOf(restore, source)))
@@ -110,7 +111,8 @@ public final class InPlaceRestores {
     }
 
     private static boolean replacesPartOf(JobRecord restore, String source) {
-        if (confirmedBy(restore).anyMatch(written -> ClientResource.overlap(source, written))) {
+        if (sourcesConfirmedBy(restore)
+                .anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
         Identifier output = JobPlanner.location(restore.job());
@@ -124,7 +126,8 @@ public final class InPlaceRestores {
             return Source.isNamed(source)
                     && isSameServer(Source.parse(source), output)
                     && ClientResource.overlap(
-                            placeOf(Source.parse(source).what()), placeOf(output.location()));
+                            pathInServer(Source.parse(source).what()),
+                            pathInServer(output.location()));
         }
         String from = output.param("from").orElse("");
         List<String> includes = JobPlanner.includes(output);
@@ -137,12 +140,12 @@ public final class InPlaceRestores {
     }
 
     /** Normalizes a source's path within its server. A remote counts as a folder, as in {@code drive:docs}. */
-    private static String placeOf(String what) {
-        return join(what.replaceFirst("^([^/]*:)", "$1/"), "");
+    private static String pathInServer(String location) {
+        return join(location.replaceFirst("^([^/]*:)", "$1/"), "");
     }
 
     /** The time up to which a job restores data; 0 for a backup, or if the restored backup's job is forgotten. */
-    static long restoredMicros(ClusterState state, JobRecord job) {
+    static long restorePointMicros(ClusterState state, JobRecord job) {
         Optional<UUID> piece = JobPlanner.pieceOf(job.job()).filter(_ -> job.isRestore());
         return state.jobsOf(job.client()).stream()
                 .flatMap(backup -> backup.row().stream())
@@ -152,21 +155,22 @@ public final class InPlaceRestores {
                 .orElse(0);
     }
 
-    /** The folders that are excepted from {@link #confirmedBy}. */
-    static List<String> leftOutdatedBy(JobRecord restore) {
-        return JobPlanner.values(restore.job().pairs().getFirst().input(), OUTDATED);
+    /** The folders that are excepted from {@link #sourcesConfirmedBy}. */
+    static List<String> foldersLeftOutdatedBy(JobRecord restore) {
+        return JobPlanner.paramValues(restore.job().pairs().getFirst().input(), OUTDATED_PARAM);
     }
 
     /** Returns the sources that {@link #withConfirmedSources} added to a restore. */
-    static Stream<String> confirmedBy(JobRecord restore) {
-        return JobPlanner.values(restore.job().pairs().getFirst().input(), CONFIRMS).stream();
+    static Stream<String> sourcesConfirmedBy(JobRecord restore) {
+        return JobPlanner.paramValues(restore.job().pairs().getFirst().input(), CONFIRMS_PARAM)
+                .stream();
     }
 
     /**
      * The sources that a restore writes whole, and to their own place. A PostgreSQL server has no fixed place: its next base backup tells
      * whether it runs on the restored folder.
      */
-    static List<String> sources(Job restore, CatalogRecord backup) {
+    static List<String> sourcesRestoredInPlace(Job restore, CatalogRecord backup) {
         Identifier output = JobPlanner.location(restore);
         Overwrite overwrite = Overwrite.of(output);
         if (JobPlanner.isDryRun(restore)
@@ -179,12 +183,12 @@ public final class InPlaceRestores {
                 .filter(source ->
                         BackupFacts.of(backup).lacks().stream()
                                 .noneMatch(lacking -> ClientResource.isIn(lacking, source)))
-                .filter(source -> isWritten(source, backup.root(), output))
+                .filter(source -> isRestoredInPlace(source, backup.root(), output))
                 .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source)
                 .toList();
     }
 
-    private static boolean isWritten(String source, String root, Identifier output) {
+    private static boolean isRestoredInPlace(String source, String root, Identifier output) {
         String from = join(root, output.param("from").orElse(""));
         String path = Source.path(source);
         List<String> includes = JobPlanner.includes(output);
@@ -213,7 +217,7 @@ public final class InPlaceRestores {
                         .filter(target -> target.method().equals(named.method()))
                         .isPresent()
                 && input.param("device").equals(output.param("device"))
-                && NamedSourcePlanner.server(input).equals(NamedSourcePlanner.server(output));
+                && NamedSourcePlanner.serverKey(input).equals(NamedSourcePlanner.serverKey(output));
     }
 
     private static String join(String folder, String below) {
@@ -225,7 +229,7 @@ public final class InPlaceRestores {
      *
      * @param history the client's backups since about its time
      */
-    static boolean isLast(BackupFacts restored, String source, List<BackupFacts> history) {
+    static boolean hasLatestData(BackupFacts restored, String source, List<BackupFacts> history) {
         List<BackupQuery> queries =
                 Stream.concat(
                                 Stream.of(source),

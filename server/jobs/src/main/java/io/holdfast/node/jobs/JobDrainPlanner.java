@@ -27,9 +27,9 @@ import java.util.UUID;
  *     a successor is opened as soon as the switchover ends; else when the client is backed up again</td></tr>
  * <tr><td>restore, likewise</td><td>CHECKPOINTED, and its message says how to order it again: the files that it
  *     has written are at the site that is left, and the client's stand-in is another machine</td></tr>
- * <tr><td>its agent does not stop within {@link AgentTimeouts#STOP}</td><td>the same, without the agent: what it sent
+ * <tr><td>its agent does not stop within {@link AgentTimeouts#STOP_TIMEOUT}</td><td>the same, without the agent: what it sent
  *     last is not kept</td></tr>
- * <tr><td>open {@link SwitchoverTimeouts#STOP} after that</td><td>its end was not committed; the switchover is aborted</td></tr>
+ * <tr><td>open {@link SwitchoverTimeouts#STOP_TIMEOUT} after that</td><td>its end was not committed; the switchover is aborted</td></tr>
  * </table>
  *
  * <p>A successor reads its source again and sends what the storage lacks: the agent's file cache belongs to an epoch and a store.
@@ -55,23 +55,25 @@ public final class JobDrainPlanner {
     }
 
     /** @param elapsed the time since the switchover was prepared */
-    public static Next next(List<JobRecord> open, Duration waited, SwitchoverTimeouts limits) {
-        if (open.isEmpty()) {
+    public static Next nextStep(
+            List<JobRecord> openJobs, Duration elapsed, SwitchoverTimeouts timeouts) {
+        if (openJobs.isEmpty()) {
             return new Next.Drained();
         }
-        if (waited.compareTo(limits.drain()) < 0) {
-            return new Next.Await(open);
+        if (elapsed.compareTo(timeouts.drain()) < 0) {
+            return new Next.Await(openJobs);
         }
-        return waited.compareTo(limits.drain().plus(SwitchoverTimeouts.STOP)) < 0
-                ? new Next.Stop(open)
-                : new Next.GiveUp(open);
+        return elapsed.compareTo(timeouts.drain().plus(SwitchoverTimeouts.STOP_TIMEOUT)) < 0
+                ? new Next.Stop(openJobs)
+                : new Next.GiveUp(openJobs);
     }
 
     /** Returns the message to store for a checkpointed job. {@link #displayMessage} adds its successor. */
-    public static String message(JobRecord job, Optional<PendingSwitchover> move) {
+    public static String checkpointMessage(JobRecord job, Optional<PendingSwitchover> switchover) {
         String by =
                 "Checkpointed by "
-                        + move.map(m -> "the switchover to " + m.target().word())
+                        + switchover
+                                .map(m -> "the switchover to " + m.target().word())
                                 .orElse("a switchover");
         if (job.isBackup()) {
             return by + "; what it had stored is kept";
@@ -97,7 +99,7 @@ public final class JobDrainPlanner {
     }
 
     /** Returns a job's stored message, followed by how it continues if it is a checkpointed backup. */
-    public static String shown(ClusterState state, JobRecord job) {
+    public static String displayMessage(ClusterState state, JobRecord job) {
         if (job.state() != JobState.CHECKPOINTED || !job.isBackup()) {
             return job.message();
         }
@@ -115,16 +117,17 @@ public final class JobDrainPlanner {
     }
 
     /** Returns the checkpointed backups to resume: no switchover is in progress, and the active site backs up their client. */
-    static List<JobRecord> due(ClusterState state) {
+    static List<JobRecord> resumableBackups(ClusterState state) {
         if (!state.isSeeded() || state.draining().isPresent()) {
             return List.of();
         }
-        StateQueries lookup = StateQueries.in(state);
+        StateQueries queries = StateQueries.of(state);
         return state.checkpointedJobs().stream()
                 .filter(JobRecord::awaitsSuccessor)
                 .filter(j ->
-                        lookup.client(j.client())
-                                .filter(c -> lookup.unbacked(c, state.epoch().site()).isEmpty())
+                        queries.client(j.client())
+                                .filter(c ->
+                                        queries.noBackupReason(c, state.epoch().site()).isEmpty())
                                 .isPresent())
                 .toList();
     }
@@ -134,17 +137,17 @@ public final class JobDrainPlanner {
      *
      * @throws io.holdfast.node.api.ApiException if the client's device, policy or key is gone
      */
-    static StateCommand.JobOpened successor(StateQueries lookup, JobRecord job, Client client) {
-        Job next = JobPlanner.repeat(lookup, client, job.job(), successorId(lookup, job));
-        JobPlanner.requirePossible(lookup, client, next);
+    static StateCommand.JobOpened successor(StateQueries queries, JobRecord job, Client client) {
+        Job next = JobPlanner.repeatBackup(queries, client, job.job(), successorId(queries, job));
+        JobPlanner.requireRunnable(queries, client, next);
         return new StateCommand.JobOpened(
                 next, job.kind(), job.client(), job.level(), Optional.of(job.id()));
     }
 
-    private static UUID successorId(StateQueries lookup, JobRecord job) {
+    private static UUID successorId(StateQueries queries, JobRecord job) {
         UUID name =
                 UUID.nameUUIDFromBytes(
-                        ("successor/" + job.id() + "/" + lookup.state().epoch())
+                        ("successor/" + job.id() + "/" + queries.state().epoch())
                                 .getBytes(StandardCharsets.UTF_8));
         return Uuid7.of(
                 job.endedMicros() / 1000,
@@ -153,21 +156,21 @@ public final class JobDrainPlanner {
     }
 
     /** Returns one line for each checkpointed backup whose successor is pending or running. */
-    public static List<String> sentences(StateQueries lookup) {
+    public static List<String> statusLines(StateQueries queries) {
         List<String> all = new ArrayList<>();
-        for (JobRecord job : lookup.state().checkpointedJobs()) {
+        for (JobRecord job : queries.state().checkpointedJobs()) {
             String name =
-                    lookup.client(job.client())
+                    queries.client(job.client())
                             .map(c -> c.view().name())
                             .orElse(job.client().toString());
             Optional<UUID> running =
                     job.continuedBy()
                             .filter(id ->
-                                    lookup.state()
+                                    queries.state()
                                             .job(id)
                                             .filter(j -> j.state() == JobState.OPEN)
                                             .isPresent());
-            if (job.awaitsSuccessor() && lookup.client(job.client()).isPresent()) {
+            if (job.awaitsSuccessor() && queries.client(job.client()).isPresent()) {
                 all.add(
                         "Backup "
                                 + job.id()

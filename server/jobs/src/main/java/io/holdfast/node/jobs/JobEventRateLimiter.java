@@ -8,17 +8,17 @@ import java.util.concurrent.TimeUnit;
  * second. A long event counts once per KiB.
  */
 final class JobEventRateLimiter {
-    private static final int EVENTS = 2_500;
-    private static final long NANOS = TimeUnit.SECONDS.toNanos(1);
-    private int heard;
-    private long since = System.nanoTime();
+    private static final int MAX_EVENTS_PER_WINDOW = 2_500;
+    private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private int eventsInWindow;
+    private long windowStartNanos = System.nanoTime();
 
-    void heard(JobEvent event) throws InterruptedException {
-        heard += 1 + (event.getSerializedSize() >> 10);
-        if (heard >= EVENTS) {
-            TimeUnit.NANOSECONDS.sleep(NANOS - (System.nanoTime() - since));
-            heard = 0;
-            since = System.nanoTime();
+    void throttle(JobEvent event) throws InterruptedException {
+        eventsInWindow += 1 + (event.getSerializedSize() >> 10);
+        if (eventsInWindow >= MAX_EVENTS_PER_WINDOW) {
+            TimeUnit.NANOSECONDS.sleep(WINDOW_NANOS - (System.nanoTime() - windowStartNanos));
+            eventsInWindow = 0;
+            windowStartNanos = System.nanoTime();
         }
     }
 }

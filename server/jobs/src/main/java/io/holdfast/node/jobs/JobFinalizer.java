@@ -56,35 +56,38 @@ import org.slf4j.LoggerFactory;
  */
 final class JobFinalizer {
     /** Longer than a restart of a storage service or catalog, so that a restart does not fail a long backup. */
-    static final Duration LOST_AFTER = Duration.ofMinutes(10);
+    static final Duration RETRY_TIMEOUT = Duration.ofMinutes(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobFinalizer.class);
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
-    private final JobProgressTracker journal;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
-    private final Duration lostAfter;
+    private final Duration retryTimeout;
 
     JobFinalizer(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            JobProgressTracker journal,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobProgressTracker progressTracker,
             SecurityAlarmSink alarms,
-            Duration lostAfter) {
-        this.lostAfter = lostAfter;
-        this.log = log;
-        this.peers = peers;
-        this.journal = journal;
+            Duration retryTimeout) {
+        this.retryTimeout = retryTimeout;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.progressTracker = progressTracker;
         this.alarms = alarms;
     }
 
     /** Ends a job with its agent's outcome, provided that the storage confirms it. */
-    void end(JobRecord job, Outcome said) throws InterruptedException {
-        List<MissingSourceDetector> shrunk = shrunk(job, said);
-        Outcome outcome = shrunk.isEmpty() ? lacking(job, said) : warned(job, said, shrunk);
-        journal.outcome(job.id(), outcome);
+    void end(JobRecord job, Outcome reported) throws InterruptedException {
+        List<MissingSourceDetector> shrunk = findShrunkSources(job, reported);
+        Outcome outcome =
+                shrunk.isEmpty()
+                        ? withRestoreWarnings(job, reported)
+                        : withSourceWarnings(job, reported, shrunk);
+        progressTracker.recordOutcome(job.id(), outcome);
         JobState state =
                 switch (outcome.getState()) {
                     case COMPLETED -> JobState.COMPLETE;
@@ -103,10 +106,10 @@ final class JobFinalizer {
                         totals.getBytesNew(),
                         totals.getBytesStored(),
                         outcome.getWarnings(),
-                        AgentReportTruncator.count(outcome.getAsideMillis()));
-        MachineConfirmer confirmer = new MachineConfirmer(log, peers);
+                        AgentReportTruncator.clampCount(outcome.getAsideMillis()));
+        MachineConfirmer confirmer = new MachineConfirmer(stateStore, rpcClients);
         if (state.isComplete() && !job.isBackup()) {
-            confirmer.confirmBy(job, outcome);
+            confirmer.confirmFromOutcome(job, outcome);
         }
         if (!state.isComplete() || !job.isBackup()) {
             commit(
@@ -114,49 +117,52 @@ final class JobFinalizer {
                             job.id(),
                             state,
                             Optional.empty(),
-                            partOf(job, outcome),
+                            partialPiece(job, outcome),
                             counted,
                             state == JobState.CHECKPOINTED
-                                    ? JobDrainPlanner.message(job, log.state().draining())
-                                    : state.isComplete() ? outcome.getMessage() : why(job, outcome),
+                                    ? JobDrainPlanner.checkpointMessage(
+                                            job, stateStore.state().draining())
+                                    : state.isComplete()
+                                            ? outcome.getMessage()
+                                            : failureMessage(job, outcome),
                             Optional.empty()),
                     reasonOf(outcome));
         } else {
             StoredPiece piece;
             try {
-                piece = stored(job, outcome);
+                piece = verifyStored(job, outcome);
             } catch (FalseReport e) {
-                alarms.raise(subject(job), SecurityAlarmSink.FALSE_REPORT, e.getMessage());
-                refuse(job, e.getMessage());
-                acknowledge(job);
+                alarms.raise(alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, e.getMessage());
+                fail(job, e.getMessage());
+                acknowledgeToAgent(job);
                 return;
             } catch (RemoteException e) {
-                refuse(job, String.valueOf(e.getMessage()));
-                acknowledge(job);
+                fail(job, String.valueOf(e.getMessage()));
+                acknowledgeToAgent(job);
                 return;
             }
             // Before the catalog row, which lists the unconfirmed sources.
-            confirmer.confirmBy(job, outcome);
+            confirmer.confirmFromOutcome(job, outcome);
             ChunkId header = piece.header().id();
             CatalogRow row;
             try {
-                row = catalogue(job, outcome, piece, shrunk);
+                row = writeCatalogRow(job, outcome, piece, shrunk);
             } catch (RemoteException e) {
-                refuse(
+                fail(
                         job,
                         (e instanceof RemoteException.Refused
                                         ? "The catalog refused the backup: "
                                         : "")
                                 + e.getMessage());
-                acknowledge(job);
+                acknowledgeToAgent(job);
                 return;
             }
             // Before the job's end, so that a protected backup's mark is protected too.
             Outcome judged =
-                    new SuspectBackupMarker(log, peers)
-                            .check(row.record(), counted)
+                    new SuspectBackupMarker(stateStore, rpcClients)
+                            .markIfSuspect(row.record(), counted)
                             .map(reason ->
-                                    noted(
+                                    withNote(
                                             outcome,
                                             "Possible ransomware: "
                                                     + reason
@@ -172,13 +178,13 @@ final class JobFinalizer {
                             // Last, since the status quotes the start as the cause of a warning.
                             Stream.concat(
                                             Stream.of(judged.getMessage()),
-                                            confirmer.note(job, row.record()).stream())
+                                            confirmer.unconfirmedNote(job, row.record()).stream())
                                     .filter(text -> !text.isEmpty())
                                     .collect(Collectors.joining(". ")),
                             Optional.of(new StorePosition(piece.store(), piece.position()))),
                     EndReason.OTHER);
         }
-        acknowledge(job);
+        acknowledgeToAgent(job);
     }
 
     private static EndReason reasonOf(Outcome outcome) {
@@ -193,62 +199,65 @@ final class JobFinalizer {
     }
 
     /** Adds notes and warnings to a completed restore, for example that its backup lacks some of the client's sources. */
-    private Outcome lacking(JobRecord job, Outcome said) {
-        if (!isComplete(said) || job.isBackup()) {
-            return said;
+    private Outcome withRestoreWarnings(JobRecord job, Outcome reported) {
+        if (!isComplete(reported) || job.isBackup()) {
+            return reported;
         }
         Outcome outcome =
-                NamedSourcePlanner.asFiles(log.state(), job)
-                        .map(note -> noted(said, note))
-                        .orElse(said);
-        if (said.getLeftOut() == 0) {
+                NamedSourcePlanner.unrestoredDumpsNote(stateStore.state(), job)
+                        .map(note -> withNote(reported, note))
+                        .orElse(reported);
+        if (reported.getLeftOut() == 0) {
             outcome = withCatalogOmissions(job, outcome);
         }
-        Optional<LateBackup> overwritten = InPlaceRestores.overwritten(log.state(), job);
+        Optional<LateBackup> overwritten =
+                InPlaceRestores.overwrittenBackup(stateStore.state(), job);
         if (overwritten.isPresent()) {
-            outcome = warned(outcome, 1, overwritten.get().sentence());
+            outcome = withWarning(outcome, 1, overwritten.get().warning());
         }
-        List<String> without = JobPlanner.without(job);
+        List<String> without = JobPlanner.missingSources(job);
         return without.isEmpty()
                 ? outcome
-                : warned(
+                : withWarning(
                         outcome,
                         without.size(),
-                        MissingSourceDetector.restored(log.state(), job, without));
+                        MissingSourceDetector.restoreWarning(stateStore.state(), job, without));
     }
 
     /** Adds the omissions that the catalog lists. Needed because older agents and manifests report none. */
     private Outcome withCatalogOmissions(JobRecord restore, Outcome outcome) {
         UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
         Optional<CatalogRecord> known =
-                JobPlanner.makerOf(log.state(), piece).flatMap(JobRecord::row);
+                JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
         CatalogRecord row;
         try {
             row =
                     known.isPresent()
                             ? known.get()
-                            : peers.catalogRow(StateQueries.in(log.state()), piece).record();
+                            : rpcClients
+                                    .catalogRow(StateQueries.of(stateStore.state()), piece)
+                                    .record();
         } catch (RemoteException | ApiException e) {
-            return noted(
+            return withNote(
                     outcome,
                     "The catalog did not say whether the backup is complete; see: holdfast backups");
         }
         CatalogOmissions omissions = new CatalogOmissions(row.type(), row.optional());
         return omissions
                 .warning()
-                .map(warning -> warned(outcome, 1, warning))
-                .or(() -> omissions.note().map(note -> noted(outcome, note)))
+                .map(warning -> withWarning(outcome, 1, warning))
+                .or(() -> omissions.note().map(note -> withNote(outcome, note)))
                 .orElse(outcome);
     }
 
-    private static Outcome warned(Outcome outcome, int warnings, String message) {
-        return noted(outcome, message).toBuilder()
+    private static Outcome withWarning(Outcome outcome, int warnings, String message) {
+        return withNote(outcome, message).toBuilder()
                 .setState(Outcome.State.COMPLETED_WITH_WARNINGS)
                 .setWarnings(outcome.getWarnings() + warnings)
                 .build();
     }
 
-    private static Outcome noted(Outcome outcome, String message) {
+    private static Outcome withNote(Outcome outcome, String message) {
         return outcome.toBuilder()
                 .setMessage(
                         outcome.getMessage().isEmpty()
@@ -257,43 +266,48 @@ final class JobFinalizer {
                 .build();
     }
 
-    private Outcome warned(JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
-        ClientResource client = JobPlanner.clientOf(StateQueries.in(log.state()), job).view();
-        List<String> untold =
+    private Outcome withSourceWarnings(
+            JobRecord job, Outcome outcome, List<MissingSourceDetector> shrunk) {
+        ClientResource client =
+                JobPlanner.clientOf(StateQueries.of(stateStore.state()), job).view();
+        List<String> unreported =
                 shrunk.stream()
-                        .filter(s -> !s.isToldByAgent())
-                        .map(s -> s.message(job, client))
+                        .filter(s -> !s.isReportedByAgent())
+                        .map(s -> s.warningMessage(job, client))
                         .toList();
-        untold.forEach(message ->
-                journal.line(
+        unreported.forEach(message ->
+                progressTracker.appendLog(
                         job.id(),
                         LogLine.newBuilder()
                                 .setLevel(LogLine.Level.WARNING)
                                 .setMessage(message)
                                 .build()));
-        return warned(outcome, untold.size(), shrunk.getFirst().message(job, client));
+        return withWarning(
+                outcome, unreported.size(), shrunk.getFirst().warningMessage(job, client));
     }
 
-    private List<MissingSourceDetector> shrunk(JobRecord job, Outcome outcome) {
+    private List<MissingSourceDetector> findShrunkSources(JobRecord job, Outcome outcome) {
         return isComplete(outcome) && job.isLiveBackup()
-                ? MissingSourceDetector.of(log.state(), job, outcome)
+                ? MissingSourceDetector.detect(stateStore.state(), job, outcome)
                 : List.of();
     }
 
     /** Returns the partial piece of an interrupted backup. The next backup may build on it, even at the other site. */
-    private static Optional<ChunkId> partOf(JobRecord job, Outcome outcome) {
+    private static Optional<ChunkId> partialPiece(JobRecord job, Outcome outcome) {
         return job.isBackup() && outcome.getPieceHeader().size() == ChunkId.BYTES
                 ? Optional.of(WireCodec.chunkId(outcome.getPieceHeader()))
                 : Optional.empty();
     }
 
     /** Returns the agent's message. For a failed restore, adds a hint if only one site keeps the backup. */
-    private String why(JobRecord job, Outcome outcome) {
+    private String failureMessage(JobRecord job, Outcome outcome) {
         return outcome.getMessage()
                 + (job.isBackup() || outcome.getState() == Outcome.State.CANCELLED
                         ? ""
                         : JobPlanner.pieceOf(job.job())
-                                .map(p -> JobPlanner.keptOnly(StateQueries.in(log.state()), p))
+                                .map(p ->
+                                        JobPlanner.singleSiteHint(
+                                                StateQueries.of(stateStore.state()), p))
                                 .orElse(""));
     }
 
@@ -313,7 +327,7 @@ final class JobFinalizer {
      * Looks up a reported piece at the storage, since the agent is not trusted. The storage may have moved between sites during
      * the job. Retries until {@code retryTimeout}, and shows the wait in the job's phase.
      */
-    private StoredPiece stored(JobRecord job, Outcome outcome)
+    private StoredPiece verifyStored(JobRecord job, Outcome outcome)
             throws FalseReport, RemoteException, InterruptedException {
         ChunkId header;
         try {
@@ -322,20 +336,20 @@ final class JobFinalizer {
             throw new FalseReport("The agent reports a backup without an id: " + e.getMessage());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (true) {
-            StateQueries lookup = StateQueries.in(log.state());
+            StateQueries queries = StateQueries.of(stateStore.state());
             Identifier location = JobPlanner.location(job.job());
             Optional<Silence> silent = Optional.empty();
-            for (Endpoint storage : placesOf(lookup, location)) {
+            for (Endpoint storage : storageEndpoints(queries, location)) {
                 try {
-                    Optional<StoredPiece> found = peers.piece(storage, header);
+                    Optional<StoredPiece> found = rpcClients.findPiece(storage, header);
                     if (found.isPresent()) {
-                        return requireOrdered(job, piece, found.get());
+                        return requireMatchesJob(job, piece, found.get());
                     }
                 } catch (RemoteException e) {
                     if (e instanceof RemoteException.Refused refused) {
-                        log.refusedBy("storage " + storage, refused);
+                        stateStore.onRefusal("storage " + storage, refused);
                     }
                     silent = Optional.of(silent.orElse(new Silence(storage, e)));
                 }
@@ -347,40 +361,40 @@ final class JobFinalizer {
                                 + " as complete, and the storage does not have it");
             }
             Silence first = silent.get();
-            journal.waits(job.id(), "storage " + first.storage(), first.why());
-            if (System.nanoTime() - began > lostAfter.toNanos()) {
+            progressTracker.markBlocked(job.id(), "storage " + first.storage(), first.error());
+            if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                 throw new RemoteException.Unknown(
                         "Storage "
                                 + first.storage()
                                 + " did not answer for "
-                                + TimeSpan.of(lostAfter)
+                                + TimeSpan.of(retryTimeout)
                                 + ", so the backup is not known to be stored: "
-                                + first.why().getMessage()
+                                + first.error().getMessage()
                                 + ". Start the storage, then back up again; see: holdfast status",
-                        first.why());
+                        first.error());
             }
-            Thread.sleep(RETRY_PAUSE);
+            Thread.sleep(RETRY_DELAY);
         }
     }
 
-    private record Silence(Endpoint storage, RemoteException why) {}
+    private record Silence(Endpoint storage, RemoteException error) {}
 
     /** Returns a storage's current address and, if it has ever moved, its address at the other site. */
-    private static List<Endpoint> placesOf(StateQueries lookup, Identifier location) {
-        Endpoint now = lookup.physical(location).endpoint();
+    private static List<Endpoint> storageEndpoints(StateQueries queries, Identifier location) {
+        Endpoint now = queries.toPhysical(location).endpoint();
         boolean moved =
-                lookup.state().storageMoves().stream()
+                queries.state().storageMoves().stream()
                         .anyMatch(m -> m.storage().equals(location.endpoint()));
         Stream<Endpoint> others =
                 moved
                         ? Stream.of(Site.LOCAL, Site.DR)
-                                .flatMap(
-                                        s -> NodeRpcClients.storageAt(lookup, location, s).stream())
+                                .flatMap(s ->
+                                        NodeRpcClients.storageAt(queries, location, s).stream())
                         : Stream.empty();
         return Stream.concat(Stream.of(now), others).distinct().toList();
     }
 
-    private static StoredPiece requireOrdered(JobRecord job, UUID piece, StoredPiece found)
+    private static StoredPiece requireMatchesJob(JobRecord job, UUID piece, StoredPiece found)
             throws FalseReport {
         if (found.header().part()) {
             // Garbage collection drops a part as soon as there is a later one.
@@ -399,94 +413,98 @@ final class JobFinalizer {
                         + " as complete, and names backup "
                         + record.piece()
                         + " of client "
-                        + AgentReportTruncator.line(record.clientName()));
+                        + AgentReportTruncator.truncateLine(record.clientName()));
     }
 
     /** Writes the row in one transaction with its outbox entry. Retries until {@code retryTimeout}, and shows the wait. */
-    private CatalogRow catalogue(
+    private CatalogRow writeCatalogRow(
             JobRecord job, Outcome outcome, StoredPiece piece, List<MissingSourceDetector> shrunk)
             throws InterruptedException, RemoteException {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (true) {
-            StateQueries lookup = StateQueries.in(log.state());
-            Map<String, String> more = new TreeMap<>();
-            more.put("root", piece.header().root().toString());
-            more.put("files", Long.toString(outcome.getFilesTotal()));
+            StateQueries queries = StateQueries.of(stateStore.state());
+            Map<String, String> fields = new TreeMap<>();
+            fields.put("root", piece.header().root().toString());
+            fields.put("files", Long.toString(outcome.getFilesTotal()));
             for (String field : List.of(TagRule.FIELD, WalSource.COVERS)) {
                 Optional.ofNullable(piece.header().record().optional().get(field))
-                        .ifPresent(value -> more.put(field, value));
+                        .ifPresent(value -> fields.put(field, value));
             }
-            more.put("warnings", Long.toString(outcome.getWarnings()));
-            more.put(CatalogRecord.STORED, Long.toString(outcome.getTotals().getBytesStored()));
+            fields.put("warnings", Long.toString(outcome.getWarnings()));
+            fields.put(CatalogRecord.STORED, Long.toString(outcome.getTotals().getBytesStored()));
             SuspectBackupMarker.changesOf(outcome)
-                    .ifPresent(changes -> more.put(FileChanges.FIELD, changes.text()));
-            more.putAll(kept(job, MissingSourceDetector.fields(shrunk, outcome)));
+                    .ifPresent(changes -> fields.put(FileChanges.FIELD, changes.text()));
+            fields.putAll(
+                    applyReportQuota(job, MissingSourceDetector.catalogFields(shrunk, outcome)));
             if (!outcome.getMethods().isEmpty()) {
-                more.put(CatalogRecord.METHODS, outcome.getMethods());
-                more.put(CatalogRecord.AGENT, outcome.getAgentVersion());
+                fields.put(CatalogRecord.METHODS, outcome.getMethods());
+                fields.put(CatalogRecord.AGENT, outcome.getAgentVersion());
             }
             if (job.isImport() && outcome.getImportedCount() > 0) {
-                more.put(CatalogRecord.SOURCES, String.join("\n", outcome.getImportedList()));
+                fields.put(CatalogRecord.SOURCES, String.join("\n", outcome.getImportedList()));
             }
             if (job.isImport() && outcome.getImportSeries() != 0) {
-                more.put(CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
+                fields.put(
+                        CatalogRecord.IMPORT_SERIES, Long.toHexString(outcome.getImportSeries()));
             }
             if (outcome.getAfterFailed()) {
-                more.put(JobRecord.AFTER_FAILED, "true");
+                fields.put(JobRecord.AFTER_FAILED, "true");
             }
             if (outcome.getLeftOut() > 0) {
-                more.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
+                fields.put(JobRecord.LEFT_OUT, Long.toString(outcome.getLeftOut()));
             }
-            CatalogRecord record = JobPlanner.row(lookup, job, outcome.getSourceBytes(), more);
+            CatalogRecord record =
+                    JobPlanner.catalogRow(queries, job, outcome.getSourceBytes(), fields);
             CatalogRow row = new CatalogRow(record, piece.header().id());
             try {
-                peers.catalogOf(lookup, record).record(row);
+                rpcClients.catalogOf(queries, record).record(row);
                 return row;
             } catch (RemoteException.Refused e) {
-                log.refusedBy("catalog of job " + job.id(), e);
+                stateStore.onRefusal("catalog of job " + job.id(), e);
                 if (!e.stale()) {
                     throw e;
                 }
                 throw new InterruptedException("overtaken"); // the next leader finishes the job
             } catch (RemoteException e) {
-                journal.waits(job.id(), "catalog " + record.originCatalog(), e);
-                if (System.nanoTime() - began > lostAfter.toNanos()) {
+                progressTracker.markBlocked(job.id(), "catalog " + record.originCatalog(), e);
+                if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
                     throw new RemoteException.Unknown(
                             "Catalog "
                                     + record.originCatalog()
                                     + " did not answer for "
-                                    + TimeSpan.of(lostAfter)
+                                    + TimeSpan.of(retryTimeout)
                                     + ", so the backup is not known to be listed: "
                                     + e.getMessage()
                                     + ". Start the catalog, then back up again; see: holdfast status",
                             e);
                 }
-                Thread.sleep(RETRY_PAUSE);
+                Thread.sleep(RETRY_DELAY);
             }
         }
     }
 
-    void refuse(JobRecord job, String message) throws InterruptedException {
-        refuse(job, EndReason.OTHER, message);
+    void fail(JobRecord job, String message) throws InterruptedException {
+        fail(job, EndReason.OTHER, message);
     }
 
-    void refuse(JobRecord job, EndReason reason, String message) throws InterruptedException {
-        journal.error(job.id(), message);
+    void fail(JobRecord job, EndReason reason, String message) throws InterruptedException {
+        progressTracker.appendError(job.id(), message);
         commitEnd(job, JobState.FAILED, reason, message);
     }
 
     /** Ends a job whose agent has been silent for too long. */
-    void endUnanswered(JobRecord job, long silentNanos, String why) throws InterruptedException {
-        StateQueries lookup = StateQueries.in(log.state());
-        refuse(
+    void failUnreachable(JobRecord job, long silentNanos, String cause)
+            throws InterruptedException {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        fail(
                 job,
                 EndReason.AGENT_UNREACHABLE,
                 "The agent did not answer for "
                         + TimeUnit.NANOSECONDS.toSeconds(silentNanos)
                         + " s at "
-                        + JobPlanner.agentOf(lookup, job)
+                        + JobPlanner.agentOf(queries, job)
                         + ": "
-                        + lookup.readable(why)
+                        + queries.withDisplayNames(cause)
                         + ". Start the agent, then run the job again");
     }
 
@@ -510,12 +528,16 @@ final class JobFinalizer {
                 UUID.nameUUIDFromBytes(
                         ("job-ended/" + ended.job()).getBytes(StandardCharsets.UTF_8));
         Optional<Long> sent =
-                log.state()
+                stateStore
+                        .state()
                         .job(ended.job())
                         .filter(job -> job.state() == JobState.OPEN)
-                        .flatMap(this::endTicket);
-        log.submitWhileLeading(
-                withReason(kept(sent.map(bytes -> counted(ended, bytes)).orElse(ended)), reason),
+                        .flatMap(this::revokeTicket);
+        stateStore.submitWhileLeading(
+                withReason(
+                        applyReportQuota(
+                                sent.map(bytes -> withStoredBytes(ended, bytes)).orElse(ended)),
+                        reason),
                 operation);
     }
 
@@ -524,7 +546,7 @@ final class JobFinalizer {
      * checkpointed log backup, which needs no successor because the next one starts by itself.
      */
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
-        Optional<JobRecord> job = log.state().job(ended.job());
+        Optional<JobRecord> job = stateStore.state().job(ended.job());
         if (ended.state() == JobState.CHECKPOINTED && job.filter(JobRecord::isLog).isPresent()) {
             return ended.with(
                     JobState.CANCELLED, EndMessage.stored("Stopped for a switchover", reason));
@@ -532,7 +554,7 @@ final class JobFinalizer {
         if (ended.state() == JobState.FAILED
                 && reason.isDisconnection()
                 && job.filter(JobRecord::isLiveBackup)
-                        .flatMap(j -> StateQueries.in(log.state()).client(j.client()))
+                        .flatMap(j -> StateQueries.of(stateStore.state()).client(j.client()))
                         .filter(client -> client.view().roaming())
                         .isPresent()) {
             return ended.with(
@@ -555,23 +577,23 @@ final class JobFinalizer {
      *
      * @return the bytes uploaded, as counted by the storage; empty if unknown
      */
-    private Optional<Long> endTicket(JobRecord job) {
-        if (DeviceSettingsJobRunner.isOf(job)) {
+    private Optional<Long> revokeTicket(JobRecord job) {
+        if (DeviceSettingsJobRunner.isSettingsJob(job)) {
             return Optional.empty(); // a device has no ticket
         }
         Job.Pair pair = job.job().pairs().getFirst();
         try {
             Identifier stored = job.isBackup() ? pair.output() : pair.input();
-            Endpoint storage = StateQueries.in(log.state()).physical(stored).endpoint();
+            Endpoint storage = StateQueries.of(stateStore.state()).toPhysical(stored).endpoint();
             // For a pool, sum over the members that respond.
             List<String> stores =
-                    PoolQueries.stores(log.state(), storage).stream()
+                    PoolQueries.stores(stateStore.state(), storage).stream()
                             .map(Endpoint::toString)
                             .toList();
             return PoolResponses.of(
                             stores,
                             PoolResponses.PROMPT,
-                            at -> peers.collector(Endpoint.parse(at)).endJob(job.id()))
+                            at -> rpcClients.gcClient(Endpoint.parse(at)).endJob(job.id()))
                     .given()
                     .values()
                     .stream()
@@ -584,7 +606,7 @@ final class JobFinalizer {
     }
 
     /** Replaces the agent's byte count with the storage's, because quotas, history and the DR backlog depend on it. */
-    private static StateCommand.JobEnded counted(StateCommand.JobEnded ended, long sent) {
+    private static StateCommand.JobEnded withStoredBytes(StateCommand.JobEnded ended, long sent) {
         return new StateCommand.JobEnded(
                 ended.job(),
                 ended.state(),
@@ -595,49 +617,57 @@ final class JobFinalizer {
                 ended.stored());
     }
 
-    private Map<String, String> kept(JobRecord job, Map<String, String> fields) {
-        Map<String, String> few = AgentReportQuota.few(job, fields);
-        if (few.equals(fields) || !AgentReportQuota.isUsedUp(log.state(), job.client())) {
+    private Map<String, String> applyReportQuota(JobRecord job, Map<String, String> fields) {
+        Map<String, String> truncated = AgentReportQuota.truncateFields(job, fields);
+        if (truncated.equals(fields)
+                || !AgentReportQuota.isUsedUp(stateStore.state(), job.client())) {
             return fields;
         }
-        journal.error(
+        progressTracker.appendError(
                 job.id(),
-                AgentReportQuota.CUT + ": not all of its disks and sources are monitored");
-        return few;
+                AgentReportQuota.TRUNCATION_NOTICE
+                        + ": not all of its disks and sources are monitored");
+        return truncated;
     }
 
-    private StateCommand.JobEnded kept(StateCommand.JobEnded ended) {
+    private StateCommand.JobEnded applyReportQuota(StateCommand.JobEnded ended) {
         if (ended.message().length() <= AgentReportTruncator.MAX_LINE_CHARS
-                || log.state()
+                || stateStore
+                        .state()
                         .job(ended.job())
-                        .filter(job -> AgentReportQuota.isUsedUp(log.state(), job.client()))
+                        .filter(job -> AgentReportQuota.isUsedUp(stateStore.state(), job.client()))
                         .isEmpty()) {
             return ended;
         }
-        journal.error(ended.job(), AgentReportQuota.CUT + ": " + ended.message());
-        return ended.with(ended.state(), AgentReportTruncator.line(ended.message()));
+        progressTracker.appendError(
+                ended.job(), AgentReportQuota.TRUNCATION_NOTICE + ": " + ended.message());
+        return ended.with(ended.state(), AgentReportTruncator.truncateLine(ended.message()));
     }
 
-    private void acknowledge(JobRecord job) {
+    private void acknowledgeToAgent(JobRecord job) {
         if (job.isImport()) {
             return; // an import has no agent
         }
         try {
-            Endpoint endpoint = JobPlanner.agentOf(StateQueries.in(log.state()), job);
+            Endpoint endpoint = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
             var _ =
-                    peers.agent(endpoint, job.client(), Duration.ofSeconds(10))
+                    rpcClients
+                            .agent(endpoint, job.client(), Duration.ofSeconds(10))
                             .acknowledge(
                                     AcknowledgeRequest.newBuilder()
-                                            .setContext(peers.context())
+                                            .setContext(rpcClients.context())
                                             .setJob(WireCodec.bytes(job.id()))
                                             .build());
         } catch (StatusRuntimeException | ApiException e) {
-            LOG.info("Could not acknowledge the end of job {} to its agent: {}", job.id(), e.getMessage());
+            LOG.info(
+                    "Could not acknowledge the end of job {} to its agent: {}",
+                    job.id(),
+                    e.getMessage());
         }
     }
 
-    String subject(JobRecord job) {
-        return StateQueries.in(log.state())
+    String alarmSubject(JobRecord job) {
+        return StateQueries.of(stateStore.state())
                 .client(job.client())
                 .map(c -> "client " + c.view().name())
                 .orElse("client " + job.client());

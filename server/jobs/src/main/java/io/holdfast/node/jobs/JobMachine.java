@@ -17,57 +17,58 @@ import java.util.TreeMap;
  */
 public final class JobMachine {
     /** The param of a backup of the other machine. Its value is the backup's time, in epoch microseconds. */
-    private static final String OTHER_MACHINE = "other-machine";
+    private static final String OTHER_MACHINE_PARAM = "other-machine";
 
     private JobMachine() {}
 
     /** Redirects a backup to the machine of the passive site. */
     public static Job onOtherMachine(Job backup, long timeMicros) {
-        return JobPlanner.withOutputParam(backup, OTHER_MACHINE, Long.toString(timeMicros));
+        return JobPlanner.withOutputParam(backup, OTHER_MACHINE_PARAM, Long.toString(timeMicros));
     }
 
-    public static boolean isOther(JobRecord job) {
-        return job.isBackup() && JobPlanner.location(job.job()).param(OTHER_MACHINE).isPresent();
+    public static boolean isOnOtherMachine(JobRecord job) {
+        return job.isBackup()
+                && JobPlanner.location(job.job()).param(OTHER_MACHINE_PARAM).isPresent();
     }
 
     /** The site of the job's machine: DR for the stand-in. */
-    public static Site of(JobRecord job, ClientResource client) {
+    public static Site siteOf(JobRecord job, ClientResource client) {
         return job.row()
                 .flatMap(row -> BackupFacts.of(row).machine())
                 .orElseGet(() ->
-                        isOther(job)
+                        isOnOtherMachine(job)
                                 ? job.epoch().site().peer()
-                                : MachinesInService.addressed(client, job.epoch().site()));
+                                : MachinesInService.addressedMachine(client, job.epoch().site()));
     }
 
     /** Resolves the addresses of the job's machine and of its sources. */
-    public static StateQueries addresses(StateQueries lookup, JobRecord job) {
-        return isOther(job) ? lookup.resolvingAt(job.epoch().site().peer()) : lookup;
+    public static StateQueries addressResolver(StateQueries queries, JobRecord job) {
+        return isOnOtherMachine(job) ? queries.resolvingAt(job.epoch().site().peer()) : queries;
     }
 
     /** Returns a backup's point in time. Not for imports. */
-    static long timeMicros(JobRecord backup) {
+    static long backupTimeMicros(JobRecord backup) {
         return JobPlanner.location(backup.job())
-                .param(OTHER_MACHINE)
+                .param(OTHER_MACHINE_PARAM)
                 .filter(_ -> !backup.isLog())
                 .map(Long::parseLong)
                 .orElse(backup.openedMicros());
     }
 
     /** The sources of a backup for which its machine is not in service. */
-    static List<String> unconfirmed(StateQueries lookup, JobRecord backup) {
-        return MachinesInService.of(lookup.state(), backup.client())
-                .unconfirmed(
+    static List<String> unconfirmedSources(StateQueries queries, JobRecord backup) {
+        return MachinesInService.of(queries.state(), backup.client())
+                .unconfirmedSources(
                         MissingSourceDetector.sources(backup),
-                        of(backup, JobPlanner.clientOf(lookup, backup).view()),
-                        timeMicros(backup));
+                        siteOf(backup, JobPlanner.clientOf(queries, backup).view()),
+                        backupTimeMicros(backup));
     }
 
     /** The fields that name a backup's machine. The unconfirmed sources are for readers without the cluster state. */
-    static Map<String, String> fields(
-            StateQueries lookup, JobRecord backup, ClientResource client) {
+    static Map<String, String> catalogFields(
+            StateQueries queries, JobRecord backup, ClientResource client) {
         Map<String, String> fields = new TreeMap<>();
-        boolean isStandIn = of(backup, client) == Site.DR;
+        boolean isStandIn = siteOf(backup, client) == Site.DR;
         if (!isStandIn && backup.epoch().site() == Site.DR) {
             fields.put(BackupFacts.OWN_AGENT, "true");
         }
@@ -80,7 +81,7 @@ public final class JobMachine {
         if (isStandIn) {
             fields.put(BackupFacts.STAND_IN, "true");
         }
-        List<String> unconfirmed = unconfirmed(lookup, backup);
+        List<String> unconfirmed = unconfirmedSources(queries, backup);
         if (!unconfirmed.isEmpty()) {
             fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
         }

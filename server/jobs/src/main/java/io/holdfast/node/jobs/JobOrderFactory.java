@@ -13,27 +13,31 @@ import java.util.UUID;
 
 /** Completes the orders that {@link JobPlanner} makes with catalog rows and signed tickets. */
 final class JobOrderFactory {
-    private final NodeRpcClients peers;
+    private final NodeRpcClients rpcClients;
 
-    JobOrderFactory(NodeRpcClients peers) {
-        this.peers = peers;
+    JobOrderFactory(NodeRpcClients rpcClients) {
+        this.rpcClients = rpcClients;
     }
 
     /** Returns the agent's order for an open job, with its ticket. */
-    JobOrder of(StateQueries lookup, JobRecord job) throws RemoteException {
+    JobOrder create(StateQueries queries, JobRecord job) throws RemoteException {
         if (job.isBackup()) {
             JobOrder.Builder order =
-                    JobPlanner.backupOrder(lookup, job, peers.context()).toBuilder();
+                    JobPlanner.backupOrder(queries, job, rpcClients.context()).toBuilder();
             TicketBody.Builder ticket =
-                    BasePieceLookup.into(
-                            JobPlanner.backupTicket(lookup, job), lookup, peers, job.client());
-            new ComparisonPlanner(lookup, peers, job).addTo(order.getBackupBuilder(), ticket);
+                    BasePieceLookup.addBasePieces(
+                            JobPlanner.backupTicket(queries, job),
+                            queries,
+                            rpcClients,
+                            job.client());
+            new ComparisonPlanner(queries, rpcClients, job).addTo(order.getBackupBuilder(), ticket);
             return withTicket(order.build(), ticket, order.getOutput());
         }
         UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
-        CatalogRow row = peers.catalogRow(lookup, piece);
+        CatalogRow row = rpcClients.catalogRow(queries, piece);
         JobOrder order =
-                JobPlanner.restoreOrder(lookup, job, row.record(), row.header(), peers.context());
+                JobPlanner.restoreOrder(
+                        queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
         boolean namesOnly =
                 order.getRestore().getDryRun()
@@ -42,8 +46,8 @@ final class JobOrderFactory {
                 order,
                 JobPlanner.readTicket(
                                 job.id(),
-                                JobPlanner.clientOf(lookup, job),
-                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                JobPlanner.clientOf(queries, job),
+                                JobPlanner.domainKeyOf(queries, row.record()).domain(),
                                 row.header())
                         .setNamesOnly(namesOnly),
                 order.getInput());
@@ -51,7 +55,7 @@ final class JobOrderFactory {
 
     private JobOrder withTicket(JobOrder order, TicketBody.Builder ticket, String storage) {
         return order.toBuilder()
-                .setTicket(peers.ticket(ticket, Identifier.parse(storage).endpoint()))
+                .setTicket(rpcClients.signTicket(ticket, Identifier.parse(storage).endpoint()))
                 .build();
     }
 }

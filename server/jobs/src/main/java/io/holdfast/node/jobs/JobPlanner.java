@@ -53,13 +53,13 @@ import org.jspecify.annotations.Nullable;
 public final class JobPlanner {
 
     /** A param of a restore's output, repeated for each source that is missing from the backup. */
-    private static final String WITHOUT = "without";
+    private static final String MISSING_SOURCE_PARAM = "without";
 
     /** A param of a restore's output: the folder in the backup that maps to the target. */
-    private static final String FROM = "from";
+    private static final String FROM_PARAM = "from";
 
     /** The method that reads a snapshot. A method's name is the first param. */
-    private static final Positional SNAP = new Positional("snap");
+    private static final Positional SNAPSHOT_METHOD = new Positional("snap");
 
     private static final Positional DRY_RUN = new Positional("dry-run");
     private static final Positional NUMERIC_OWNERS = new Positional("numeric-owners");
@@ -69,25 +69,25 @@ public final class JobPlanner {
     private static final long MAX_JOB_BYTES = 16L << 40;
 
     /** How many earlier pieces a backup builds on. Limited because the storage must walk each one. */
-    private static final int KNOWN_PIECES = 32;
+    private static final int MAX_BASE_PIECES = 32;
 
     /** A param of a restore's output that lets the agent read another client's piece. Long, so hidden from users. */
-    private static final String GRANT = "grant";
+    private static final String GRANT_PARAM = "grant";
 
     private JobPlanner() {}
 
-    public static Identifier shown(Identifier output) {
+    public static Identifier withoutGrant(Identifier output) {
         return new Identifier(
                 output.endpoint(),
                 output.method(),
                 output.params().stream()
-                        .filter(p -> !(p instanceof KeyValue kv && kv.key().equals(GRANT)))
+                        .filter(p -> !(p instanceof KeyValue kv && kv.key().equals(GRANT_PARAM)))
                         .toList(),
                 output.location());
     }
 
     /** @throws ApiException if the text is not a valid grant */
-    public static Grant grant(String text) {
+    public static Grant parseGrant(String text) {
         try {
             return Grant.parseFrom(Base64.getUrlDecoder().decode(text));
         } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
@@ -103,31 +103,31 @@ public final class JobPlanner {
      *
      * @throws ApiException when an address does not resolve at the active site, or the key is gone
      */
-    public static void requirePossible(StateQueries lookup, StateQueries.Client client, Job job) {
+    public static void requireRunnable(StateQueries queries, StateQueries.Client client, Job job) {
         job.pairs()
                 .forEach(pair -> {
-                    lookup.physical(pair.input());
-                    lookup.physical(pair.output());
-                    NamedSourcePlanner.ordered(lookup, pair.input());
+                    queries.toPhysical(pair.input());
+                    queries.toPhysical(pair.output());
+                    NamedSourcePlanner.resolveNamedSources(queries, pair.input());
                 });
-        var _ = lookup.key(client);
+        var _ = queries.domainKey(client);
     }
 
     /** A backup of a client's own sources into a new piece. */
-    public static Job backup(StateQueries lookup, Client client, UUID job, UUID piece) {
+    public static Job backup(StateQueries queries, Client client, UUID job, UUID piece) {
         return backup(
-                lookup, client, client.view().sourcePath(), client.view().parts(), job, piece);
+                queries, client, client.view().sourcePath(), client.view().parts(), job, piece);
     }
 
     /** A backup of all of {@code source} into a new piece. */
     public static Job backup(
-            StateQueries lookup, Client client, String source, UUID job, UUID piece) {
-        return backup(lookup, client, source, List.of(), job, piece);
+            StateQueries queries, Client client, String source, UUID job, UUID piece) {
+        return backup(queries, client, source, List.of(), job, piece);
     }
 
     /** @param parts the absolute paths in {@code source} and the named sources to back up; empty for all of {@code source} */
     static Job backup(
-            StateQueries lookup,
+            StateQueries queries,
             Client client,
             String source,
             List<String> parts,
@@ -135,13 +135,13 @@ public final class JobPlanner {
             UUID piece) {
         List<Identifier.Param> read = new ArrayList<>();
         if (client.view().rules().snapshot()) {
-            read.add(SNAP);
+            read.add(SNAPSHOT_METHOD);
         }
         if (client.view().rules().oneFileSystem()) {
             read.add(new Positional("one-file-system"));
         }
         parts.forEach(part -> read.add(new KeyValue(Source.PARAM, part)));
-        DeviceResource device = lookup.device(client);
+        DeviceResource device = queries.device(client);
         Identifier input = Source.input(client.view().address(), source, read);
         Identifier output =
                 new Identifier(
@@ -150,7 +150,7 @@ public final class JobPlanner {
                         List.of(
                                 new KeyValue("IP", device.ip()),
                                 new Positional("dedupe"),
-                                new KeyValue("catalog", lookup.catalog(client).name()),
+                                new KeyValue("catalog", queries.catalog(client).name()),
                                 new KeyValue("piece", piece.toString())),
                         device.folder() + "/" + client.id());
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
@@ -173,22 +173,31 @@ public final class JobPlanner {
             return backup; // a named source's method decides how it is read
         }
         List<Identifier.Param> read =
-                Stream.concat(Stream.of(SNAP), live.params().stream().filter(p -> !p.equals(SNAP)))
+                Stream.concat(
+                                Stream.of(SNAPSHOT_METHOD),
+                                live.params().stream().filter(p -> !p.equals(SNAPSHOT_METHOD)))
                         .toList();
         Identifier input = new Identifier(live.endpoint(), live.method(), read, live.location());
         return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
     }
 
     /** A backup of the same sources as an earlier job, read in the same way and with the same lock. */
-    static Job repeat(StateQueries lookup, Client client, Job first, UUID id) {
-        Identifier input = first.pairs().getFirst().input();
-        Job next = backup(lookup, client, Source.place(input), parts(input), id, pieceFor(id));
+    static Job repeatBackup(StateQueries queries, Client client, Job original, UUID id) {
+        Identifier input = original.pairs().getFirst().input();
+        Job next =
+                backup(
+                        queries,
+                        client,
+                        Source.place(input),
+                        listedSources(input),
+                        id,
+                        pieceIdFor(id));
         return ExpiryLockPlanner.withLockOf(
-                first, input.params().contains(SNAP) ? fromSnapshot(next) : next);
+                original, input.params().contains(SNAPSHOT_METHOD) ? fromSnapshot(next) : next);
     }
 
     /** Reconstructs the job that made a catalog row, for jobs that are not in the cluster state. */
-    public static Job backupOf(CatalogRecord row, ClientResource client, UUID job) {
+    public static Job reconstructBackup(CatalogRecord row, ClientResource client, UUID job) {
         List<Identifier.Param> read =
                 row.optional()
                         .getOrDefault(CatalogRecord.SOURCES, "")
@@ -205,7 +214,7 @@ public final class JobPlanner {
     }
 
     /** Derives a backup's piece id from its job id, so that a repeated order names the same piece. */
-    public static UUID pieceFor(UUID job) {
+    public static UUID pieceIdFor(UUID job) {
         return Uuid7.of(
                 Uuid7.epochMillis(job),
                 ~job.getMostSignificantBits(),
@@ -216,7 +225,7 @@ public final class JobPlanner {
      * Makes absolute include paths relative to the source. Returns an empty list, meaning everything, if one is the source
      * itself.
      */
-    static List<String> inPiece(String source, List<String> include) {
+    static List<String> relativeIncludes(String source, List<String> include) {
         String below = source.endsWith("/") ? source : source + "/";
         return include.stream().anyMatch(path -> (path + "/").equals(below) || path.equals(below))
                 ? List.of()
@@ -238,7 +247,7 @@ public final class JobPlanner {
             @Nullable String grant,
             UUID job) {
         Identifier location = Identifier.parse(row.location());
-        Identifier input = readOf(location, row.piece());
+        Identifier input = readIdentifier(location, row.piece());
         List<Identifier.Param> params = new ArrayList<>();
         overwrite.param().ifPresent(params::add);
         if (dryRun) {
@@ -250,24 +259,26 @@ public final class JobPlanner {
         if (numericOwners) {
             params.add(NUMERIC_OWNERS);
         }
-        if (ClientOwnership.haveAsked(job, target.id()) && !folder.equals(row.root())) {
+        if (ClientOwnership.isOwnerJob(job, target.id()) && !folder.equals(row.root())) {
             // Otherwise a data owner's copy could give all users privileged programs that have
             // since been patched.
             params.add(UNPRIVILEGED);
         }
         List<String> wanted =
-                NamedSourcePlanner.wanted(row, folder, from, inPiece(row.root(), include));
+                NamedSourcePlanner.pathsToRestore(
+                        row, folder, from, relativeIncludes(row.root(), include));
         if (from != null && !from.isEmpty()) {
-            params.add(new KeyValue(FROM, from));
+            params.add(new KeyValue(FROM_PARAM, from));
         }
         wanted.forEach(path -> params.add(new KeyValue("include", path)));
-        MissingSourceDetector.lacking(
+        MissingSourceDetector.missingSources(
                         row, wanted.isEmpty() && from != null ? List.of(from) : wanted)
-                .forEach(path -> params.add(new KeyValue(WITHOUT, path)));
+                .forEach(path -> params.add(new KeyValue(MISSING_SOURCE_PARAM, path)));
         if (grant != null) {
-            params.add(new KeyValue(GRANT, grant));
+            params.add(new KeyValue(GRANT_PARAM, grant));
         }
-        Identifier output = NamedSourcePlanner.output(target.view().address(), folder, params);
+        Identifier output =
+                NamedSourcePlanner.restoreOutput(target.view().address(), folder, params);
         return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
     }
 
@@ -278,7 +289,7 @@ public final class JobPlanner {
     /** Whether a restore writes all of its piece: no chosen paths, and no dry run. */
     public static boolean writesWholePiece(Job restore) {
         Identifier output = restore.pairs().getFirst().output();
-        return output.param(FROM).isEmpty()
+        return output.param(FROM_PARAM).isEmpty()
                 && includes(output).isEmpty()
                 && !output.params().contains(DRY_RUN);
     }
@@ -288,7 +299,7 @@ public final class JobPlanner {
     }
 
     /** The identifier from which a piece is read. */
-    public static Identifier readOf(Identifier location, UUID piece) {
+    public static Identifier readIdentifier(Identifier location, UUID piece) {
         List<Identifier.Param> params = new ArrayList<>();
         location.param("IP").ifPresent(ip -> params.add(new KeyValue("IP", ip)));
         params.add(new Positional("dedupe"));
@@ -297,10 +308,10 @@ public final class JobPlanner {
     }
 
     /** Returns the backup job that made a piece, if it is still in the cluster state. */
-    public static Optional<JobRecord> makerOf(ClusterState state, UUID piece) {
+    public static Optional<JobRecord> findBackupJob(ClusterState state, UUID piece) {
         // The derivation inverts bits, so applying it to a piece id yields the job id.
         return piece.version() == 7 && piece.variant() == 2
-                ? state.job(pieceFor(piece)).filter(job -> job.row().isPresent())
+                ? state.job(pieceIdFor(piece)).filter(job -> job.row().isPresent())
                 : Optional.empty();
     }
 
@@ -322,19 +333,20 @@ public final class JobPlanner {
      * Builds a backup's catalog row. The caller supplies the size, root and counts that the agent reports. The expiry follows
      * the longer of the two sites' retentions.
      */
-    public static CatalogRecord row(
-            StateQueries lookup, JobRecord job, long sizeBytes, Map<String, String> more) {
-        Client client = clientOf(lookup, job);
-        PolicyResource policy = lookup.policy(client);
+    public static CatalogRecord catalogRow(
+            StateQueries queries, JobRecord job, long sizeBytes, Map<String, String> extraFields) {
+        Client client = clientOf(queries, job);
+        PolicyResource policy = queries.policy(client);
         Job.Pair pair = job.job().pairs().getFirst();
-        long time = job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.timeMicros(job);
+        long time =
+                job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.backupTimeMicros(job);
         long expiry =
                 Math.max(
-                        expiry(time, policy.retentionAt(Site.LOCAL)),
-                        expiry(time, policy.retentionAt(Site.DR)));
-        Map<String, String> optional = new java.util.TreeMap<>(more);
+                        expiryMicros(time, policy.retentionAt(Site.LOCAL)),
+                        expiryMicros(time, policy.retentionAt(Site.DR)));
+        Map<String, String> optional = new java.util.TreeMap<>(extraFields);
         if (job.isImport()) {
-            optional.putAll(ImportPlanner.fields(job, client.view(), more));
+            optional.putAll(ImportPlanner.catalogFields(job, client.view(), extraFields));
             expiry = ImportPlanner.expiryMicros(job, expiry);
         }
         ExpiryLockPlanner.lockOf(job.job())
@@ -342,33 +354,33 @@ public final class JobPlanner {
                 .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
                 .ifPresent(
                         lock -> optional.put(PolicyResource.LOCK, Retention.of(lock).toString()));
-        List<String> parts = parts(pair.input());
+        List<String> parts = listedSources(pair.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
-        if (!covers(pair.input(), client.view())) {
+        if (!coversAllSources(pair.input(), client.view())) {
             optional.put(JobRecord.PARTIAL, "true");
         }
         optional.put("job", job.id().toString());
         optional.put("epoch", job.epoch().toString());
-        optional.putAll(JobMachine.fields(lookup, job, client.view()));
+        optional.putAll(JobMachine.catalogFields(queries, job, client.view()));
         return new CatalogRecord(
                 pieceOf(job.job()).orElseThrow(),
                 client.id(),
                 client.view().name(),
                 Source.place(pair.input()),
-                NamedSourcePlanner.type(pair.input(), job.level()),
+                NamedSourcePlanner.catalogType(pair.input(), job.level()),
                 client.view().owner(),
                 location(job.job()).toString(),
                 time,
                 expiry,
                 sizeBytes,
                 // Use the job's catalog: the client may have moved to another one since.
-                pair.output().param("catalog").orElseGet(() -> lookup.catalog(client).name()),
+                pair.output().param("catalog").orElseGet(() -> queries.catalog(client).name()),
                 optional);
     }
 
-    private static long expiry(long timeMicros, Retention retention) {
+    private static long expiryMicros(long timeMicros, Retention retention) {
         return retention
                 .certainly()
                 .map(Duration::toMillis)
@@ -377,8 +389,8 @@ public final class JobPlanner {
     }
 
     /** Returns a suffix for read errors that names the only site that keeps a piece; empty if both do. */
-    public static String keptOnly(StateQueries lookup, UUID piece) {
-        return lookup.keeper(piece)
+    public static String singleSiteHint(StateQueries queries, UUID piece) {
+        return queries.onlySiteKeeping(piece)
                 .map(site ->
                         ". Only site "
                                 + site.word()
@@ -387,17 +399,17 @@ public final class JobPlanner {
     }
 
     /** Builds the order for the client's agent, with all addresses resolved. */
-    static JobOrder backupOrder(StateQueries lookup, JobRecord job, RequestContext context) {
+    static JobOrder backupOrder(StateQueries queries, JobRecord job, RequestContext context) {
         Job.Pair pair = job.job().pairs().getFirst();
-        Chunking chunking = lookup.mbr().chunking();
-        CatalogRecord row = row(lookup, job, 0, Map.of());
-        StateQueries machine = JobMachine.addresses(lookup, job);
-        BackupRules rules = clientOf(lookup, job).view().rules();
+        Chunking chunking = queries.mbr().chunking();
+        CatalogRecord row = catalogRow(queries, job, 0, Map.of());
+        StateQueries machine = JobMachine.addressResolver(queries, job);
+        BackupRules rules = clientOf(queries, job).view().rules();
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(machine.physical(pair.input()).toString())
-                .setOutput(lookup.physical(pair.output()).toString())
+                .setInput(machine.toPhysical(pair.input()).toString())
+                .setOutput(queries.toPhysical(pair.output()).toString())
                 .setBackup(
                         BackupOrder.newBuilder()
                                 .setPiece(WireCodec.bytes(row.piece()))
@@ -408,19 +420,19 @@ public final class JobPlanner {
                                                 .setAverage(chunking.averageBytes())
                                                 .setMax(chunking.maxBytes())
                                                 .setNormalization(chunking.normalization()))
-                                .setFields(fields(row))
+                                .setFields(toPieceFields(row))
                                 .addAllExclude(
                                         rules.exclude().stream()
                                                 .flatMap(p ->
-                                                        below(
+                                                        anchorExclude(
                                                                 pair.input().location(),
-                                                                NamedSourcePlanner.paths(
+                                                                NamedSourcePlanner.filePaths(
                                                                         pair.input()),
                                                                 p))
                                                 .toList())
                                 .setExcludeCaches(rules.excludeCaches())
                                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
-                                .setShipWal(clientOf(lookup, job).view().shipWal())
+                                .setShipWal(clientOf(queries, job).view().shipWal())
                                 .setRunBefore(
                                         rules.runBefore()
                                                 .filter(_ -> job.jobKind().runsHooks())
@@ -431,38 +443,44 @@ public final class JobPlanner {
                                                 .orElse(""))
                                 .setRunSeconds((int) rules.runLimit().toSeconds())
                                 .setBytesPerSecond(rules.bandwidth().orElse(0L))
-                                .addAllNamed(NamedSourcePlanner.ordered(machine, pair.input()))
-                                .setBefore(NamedSourcePlanner.before(lookup.state(), job, row))
-                                .addAllMounted(MissingSourceDetector.mounted(lookup.state(), job)))
+                                .addAllNamed(
+                                        NamedSourcePlanner.resolveNamedSources(
+                                                machine, pair.input()))
+                                .setBefore(
+                                        NamedSourcePlanner.previousPieces(
+                                                queries.state(), job, row))
+                                .addAllMounted(
+                                        MissingSourceDetector.expectedMountPoints(
+                                                queries.state(), job)))
                 .build();
     }
 
     /** Whether a backup of this input includes all current sources of its client. */
-    public static boolean covers(Identifier input, ClientResource client) {
+    public static boolean coversAllSources(Identifier input, ClientResource client) {
         if (input.params().isEmpty() && client.sources().equals(List.of(input.location()))) {
             return true; // fast path: the status checks every client
         }
-        List<String> parts = parts(input);
-        return covers(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
+        List<String> parts = listedSources(input);
+        return coversAllSources(parts.isEmpty() ? List.of(Source.place(input)) : parts, client);
     }
 
-    static boolean covers(List<String> sources, ClientResource client) {
+    static boolean coversAllSources(List<String> sources, ClientResource client) {
         return client.sources().stream()
                 .allMatch(wanted ->
                         sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
     }
 
     /** Returns the sources listed in a backup's input; empty if it backs up its whole location. */
-    static List<String> parts(Identifier input) {
+    static List<String> listedSources(Identifier input) {
         return Source.several(input);
     }
 
     /** Returns the sources that are missing or incomplete in a restore's backup. */
-    static List<String> without(JobRecord restore) {
-        return values(restore.job().pairs().getFirst().output(), WITHOUT);
+    static List<String> missingSources(JobRecord restore) {
+        return paramValues(restore.job().pairs().getFirst().output(), MISSING_SOURCE_PARAM);
     }
 
-    static List<String> values(Identifier identifier, String key) {
+    static List<String> paramValues(Identifier identifier, String key) {
         return identifier.params().stream()
                 .filter(p -> p instanceof KeyValue kv && kv.key().equals(key))
                 .map(Identifier.Param::value)
@@ -473,34 +491,35 @@ public final class JobPlanner {
      * Rewrites an exclude pattern for the agent, which anchors a leading slash at the input's location. Users mean it either
      * relative to each source, or as an absolute path on the client.
      */
-    static Stream<String> below(String location, List<String> sources, String pattern) {
-        String again = pattern.startsWith("!") ? "!" : "";
-        String path = pattern.substring(again.length());
+    static Stream<String> anchorExclude(String location, List<String> sources, String pattern) {
+        String negation = pattern.startsWith("!") ? "!" : "";
+        String path = pattern.substring(negation.length());
         String root = location.equals("/") ? "" : location;
         if (!path.startsWith("/")) {
             return Stream.of(pattern);
         }
         if (!root.isEmpty() && path.startsWith(root + "/")) {
-            return Stream.of(again + path.substring(root.length()));
+            return Stream.of(negation + path.substring(root.length()));
         }
         if (sources.isEmpty()) {
             return Stream.of(pattern);
         }
         Stream<String> fromEach =
                 sources.stream()
-                        .map(source -> again + literal(source.substring(root.length())) + path);
+                        .map(source ->
+                                negation + escapeGlob(source.substring(root.length())) + path);
         return sources.stream().anyMatch(source -> path.startsWith(source + "/"))
                 ? Stream.of(pattern)
                 : fromEach;
     }
 
-    private static String literal(String path) {
+    private static String escapeGlob(String path) {
         return path.replaceAll("[\\\\*?\\[\\]{}]", "\\\\$0");
     }
 
     /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
     static JobOrder restoreOrder(
-            StateQueries lookup,
+            StateQueries queries,
             JobRecord job,
             CatalogRecord row,
             ChunkId header,
@@ -511,35 +530,35 @@ public final class JobPlanner {
                         .setPiece(WireCodec.bytes(row.piece()))
                         .setPieceHeader(WireCodec.bytes(header))
                         .setTarget(pair.output().location())
-                        .setTold(told(row))
+                        .setTold(reportedSize(row))
                         .addAllInclude(includes(pair.output()))
                         .setOverwrite(
                                 RestoreOrder.Overwrite.valueOf(Overwrite.of(pair.output()).name()))
                         .setRevoked(
-                                lookup.state()
+                                queries.state()
                                         .revokedSince()
                                         .test(row.client(), row.backupTimeMicros()))
                         .setElsewhere(
-                                NamedSourcePlanner.isFromElsewhere(
-                                        row, job, clientOf(lookup, job).view()))
-                        .addAllOwnSource(NamedSourcePlanner.ownAtTarget(lookup, row, job))
+                                NamedSourcePlanner.isCrossMachineRestore(
+                                        row, job, clientOf(queries, job).view()))
+                        .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
                         .setDryRun(pair.output().params().contains(DRY_RUN));
         restore.setTrusted(
                 pair.output().has("trusted")
                         && (!restore.getRevoked() || pair.output().has(Source.THOUGH_REVOKED)));
-        pair.output().param(FROM).ifPresent(restore::setFrom);
-        pair.output().param(GRANT).ifPresent(grant -> restore.setGrant(grant(grant)));
+        pair.output().param(FROM_PARAM).ifPresent(restore::setFrom);
+        pair.output().param(GRANT_PARAM).ifPresent(grant -> restore.setGrant(parseGrant(grant)));
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(lookup.physicalToRead(pair.input(), row.piece()).toString())
-                .setOutput(lookup.physical(shown(pair.output())).toString())
+                .setInput(queries.toPhysicalForRead(pair.input(), row.piece()).toString())
+                .setOutput(queries.toPhysical(withoutGrant(pair.output())).toString())
                 .setRestore(restore)
                 .build();
     }
 
     /** The size that a piece's backup reported, which limits its restore. */
-    public static Told told(CatalogRecord row) {
+    public static Told reportedSize(CatalogRecord row) {
         return Told.newBuilder()
                 .setBytes(row.sizeBytes())
                 .setFiles(Long.parseLong(row.optional().getOrDefault("files", "0")))
@@ -547,18 +566,18 @@ public final class JobPlanner {
     }
 
     /** Returns the resolved address of the agent that runs a job. */
-    public static Endpoint agentOf(StateQueries lookup, JobRecord job) {
+    public static Endpoint agentOf(StateQueries queries, JobRecord job) {
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.isBackup() ? pair.input() : pair.output();
-        return JobMachine.addresses(lookup, job).physical(own).endpoint();
+        return JobMachine.addressResolver(queries, job).toPhysical(own).endpoint();
     }
 
     static List<String> includes(Identifier output) {
-        return values(output, "include");
+        return paramValues(output, "include");
     }
 
-    static Client clientOf(StateQueries lookup, JobRecord job) {
-        return lookup.client(job.client())
+    static Client clientOf(StateQueries queries, JobRecord job) {
+        return queries.client(job.client())
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -569,7 +588,7 @@ public final class JobPlanner {
     /** Refuses a restore of another client's piece without a grant, which the agent could not decrypt. */
     public static void requireReadable(CatalogRecord row, Client reader, @Nullable String grant) {
         if (grant != null) {
-            var _ = grant(grant);
+            var _ = parseGrant(grant);
         } else if (!row.client().equals(reader.id())) {
             throw new ApiException(
                     ApiException.Kind.REFUSED,
@@ -586,9 +605,9 @@ public final class JobPlanner {
     }
 
     /** Returns the current domain key of a piece's client, for a read ticket. Only the piece's header names its original domain. */
-    public static DomainKeyResource keyOf(StateQueries lookup, CatalogRecord row) {
-        return lookup.client(row.client())
-                .map(lookup::key)
+    public static DomainKeyResource domainKeyOf(StateQueries queries, CatalogRecord row) {
+        return queries.client(row.client())
+                .map(queries::domainKey)
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.REFUSED,
@@ -601,13 +620,13 @@ public final class JobPlanner {
     }
 
     /** Builds a backup's storage ticket. {@link NodeRpcClients} adds the storage and signs it. */
-    static TicketBody.Builder backupTicket(StateQueries lookup, JobRecord job) {
-        Client client = clientOf(lookup, job);
-        CatalogRecord row = row(lookup, job, 0, Map.of());
+    static TicketBody.Builder backupTicket(StateQueries queries, JobRecord job) {
+        Client client = clientOf(queries, job);
+        CatalogRecord row = catalogRow(queries, job, 0, Map.of());
         List<JobRecord> before =
                 job.isLog()
-                        ? NamedSourcePlanner.earlier(lookup.state(), job, row)
-                        : known(lookup.state(), job).toList();
+                        ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
+                        : baseJobs(queries.state(), job).toList();
         // Skip failed backups, whose sizes are unverified.
         long newest =
                 before.stream()
@@ -618,23 +637,24 @@ public final class JobPlanner {
         return ticket(
                         job.id(),
                         client,
-                        lookup.key(client).domain(),
+                        queries.domainKey(client).domain(),
                         Purpose.BACKUP,
                         before.stream().map(j -> j.pieceHeader().orElseThrow()).toList())
                 .setMaxBytes(
-                        ClientUploadQuota.of(lookup, client, job.openedMicros())
-                                .map(quota -> quota.left(client.view().name()))
-                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see AgentReportTruncator
+                        ClientUploadQuota.of(queries, client, job.openedMicros())
+                                .map(quota -> quota.remainingBytes(client.view().name()))
+                                .orElse(MAX_JOB_BYTES + 4 * newest)) // cannot overflow: see
+                // AgentReportTruncator
                 .setPiece(WireCodec.bytes(row.piece()))
-                .setFields(fields(row));
+                .setFields(toPieceFields(row));
     }
 
     /** The jobs whose pieces a backup builds on, newest first. */
-    static Stream<JobRecord> known(ClusterState state, JobRecord backup) {
+    static Stream<JobRecord> baseJobs(ClusterState state, JobRecord backup) {
         return state.jobsOf(backup.client()).stream()
                 .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
                 .filter(j -> backup.isLog() || !j.isLog())
-                .limit(backup.isLog() ? Long.MAX_VALUE : KNOWN_PIECES);
+                .limit(backup.isLog() ? Long.MAX_VALUE : MAX_BASE_PIECES);
     }
 
     /** Builds a ticket that lets an agent read one piece. */
@@ -644,7 +664,7 @@ public final class JobPlanner {
     }
 
     /** Builds a ticket that lets an agent list the file names of pieces, but not read their content. */
-    public static TicketBody.Builder namesTicket(
+    public static TicketBody.Builder listingTicket(
             Client reader, UUID domain, List<ChunkId> headers) {
         return ticket(UUID.randomUUID(), reader, domain, Purpose.RESTORE, headers)
                 .setNamesOnly(true);
@@ -661,7 +681,7 @@ public final class JobPlanner {
                 .setPieces(WireCodec.bytes(pieces));
     }
 
-    private static PieceFields fields(CatalogRecord row) {
+    private static PieceFields toPieceFields(CatalogRecord row) {
         return PieceFields.newBuilder()
                 .setClient(WireCodec.bytes(row.client()))
                 .setClientName(row.clientName())

@@ -44,48 +44,48 @@ public final class JobProgressTracker {
      * The memory limit for all log lines. Exceeds what one client's running jobs can use, or their logs would be reloaded
      * repeatedly.
      */
-    static final long MAX_BYTES = 24L << 20;
+    static final long MAX_MEMORY_BYTES = 24L << 20;
 
     /** Logs above this size are evicted from memory first. */
-    private static final int LONG_BYTES = 256 << 10;
+    private static final int LARGE_LOG_BYTES = 256 << 10;
 
     /** The limit for all log files together, not counting small ones. */
     private static final long MAX_DISK_BYTES = 1L << 30;
 
     /** Files up to this size are never emptied, because they occupy one disk block anyway. */
-    private static final int SHORT_BYTES = 4096;
+    private static final int SMALL_FILE_BYTES = 4096;
 
-    private static final JobView.LogLine REMOVED =
+    private static final JobView.LogLine LINES_REMOVED_NOTICE =
             new JobView.LogLine(
                     "WARNING",
                     "",
                     "Lines were removed here: the logs of all jobs took too much of this node's disk");
 
-    private static final int LINE_BYTES = 150;
+    private static final int LINE_OVERHEAD_BYTES = 150;
 
     private static final Logger LOG = LoggerFactory.getLogger(JobProgressTracker.class);
 
     private final Path folder;
-    private final long mostOnDisk;
+    private final long maxDiskBytes;
     private final InstantSource clock;
 
     /** In access order, least recently used first. */
     private final LinkedHashMap<UUID, TrackedJob> jobs = new LinkedHashMap<>(64, 0.75f, true);
 
-    private long bytes;
+    private long memoryBytes;
 
     /** How many more bytes may be written before disk usage is checked again. */
-    private long untilLook;
+    private long bytesUntilDiskCheck;
 
-    private int running;
+    private int runningJobCount;
 
     public JobProgressTracker(Path folder, InstantSource clock) {
         this(folder, MAX_DISK_BYTES, clock);
     }
 
-    JobProgressTracker(Path folder, long mostOnDisk, InstantSource clock) {
+    JobProgressTracker(Path folder, long maxDiskBytes, InstantSource clock) {
         this.clock = clock;
-        this.mostOnDisk = mostOnDisk;
+        this.maxDiskBytes = maxDiskBytes;
         try {
             this.folder = Files.createDirectories(folder);
         } catch (IOException e) {
@@ -99,24 +99,24 @@ public final class JobProgressTracker {
         private @Nullable Outcome outcome;
         private String input = "";
         private String output = "";
-        private final long sinceNanos = System.nanoTime();
-        private long untilNanos;
+        private final long startNanos = System.nanoTime();
+        private long endNanos;
         private final List<JobView.LogLine> lines;
         private final ProgressSamples samples = new ProgressSamples();
-        private int told;
-        private int dropped;
-        private long bytes;
+        private int replayPosition;
+        private int droppedLines;
+        private long memoryBytes;
 
         private TrackedJob(List<JobView.LogLine> known) {
             lines = new ArrayList<>(known);
-            bytes = lines.stream().mapToLong(JobProgressTracker::bytes).sum();
+            memoryBytes = lines.stream().mapToLong(JobProgressTracker::estimateBytes).sum();
         }
 
         /** Whether the agent is replaying a stored line. If so, advances the replay position past it. */
-        private boolean tellsAgain(JobView.LogLine line) {
-            for (int i = told; i < lines.size(); i++) {
+        private boolean skipIfReplayed(JobView.LogLine line) {
+            for (int i = replayPosition; i < lines.size(); i++) {
                 if (lines.get(i).equals(line)) {
-                    told = i + 1;
+                    replayPosition = i + 1;
                     return true;
                 }
             }
@@ -135,37 +135,37 @@ public final class JobProgressTracker {
 
     /** Records a job's physical identifiers on attaching to its agent, which then replays its log. */
     synchronized void attach(UUID job, String input, String output) {
-        TrackedJob heard = heard(job);
-        heard.input = input;
-        heard.output = output;
-        heard.told = 0;
+        TrackedJob tracked = getOrLoad(job);
+        tracked.input = input;
+        tracked.output = output;
+        tracked.replayPosition = 0;
     }
 
     /** Whether this process has received the job's outcome, and therefore its whole log. */
-    public synchronized boolean heardEnd(UUID job) {
-        TrackedJob heard = jobs.get(job);
-        return heard != null && heard.outcome != null;
+    public synchronized boolean hasOutcome(UUID job) {
+        TrackedJob tracked = jobs.get(job);
+        return tracked != null && tracked.outcome != null;
     }
 
-    public synchronized void progress(UUID job, Progress progress) {
-        TrackedJob heard = heard(job);
-        heard.progress = progress;
-        heard.samples.add(
+    public synchronized void recordProgress(UUID job, Progress progress) {
+        TrackedJob tracked = getOrLoad(job);
+        tracked.progress = progress;
+        tracked.samples.add(
                 new JobSearchApi.Sample(
                         clock.millis(), progress.getBytesRead(), progress.getBytesNew()));
     }
 
     /** Returns a job's byte counts over time; empty if this process did not follow the job. */
     public synchronized List<JobSearchApi.Sample> samples(UUID job) {
-        TrackedJob heard = jobs.get(job);
-        return heard == null ? List.of() : heard.samples.all();
+        TrackedJob tracked = jobs.get(job);
+        return tracked == null ? List.of() : tracked.samples.all();
     }
 
-    public synchronized void outcome(UUID job, Outcome outcome) {
-        TrackedJob heard = heard(job);
+    public synchronized void recordOutcome(UUID job, Outcome outcome) {
+        TrackedJob tracked = getOrLoad(job);
         // Keep only the counts and the message: the rest is not shown, and the agent controls its
         // size.
-        heard.outcome =
+        tracked.outcome =
                 outcome.toBuilder()
                         .clearPieceHeader()
                         .clearRoot()
@@ -173,84 +173,86 @@ public final class JobProgressTracker {
                         .clearUnmounted()
                         .clearHalfRestored()
                         .build();
-        heard.untilNanos = System.nanoTime();
+        tracked.endNanos = System.nanoTime();
     }
 
-    public void line(UUID job, LogLine line) {
+    public void appendLog(UUID job, LogLine line) {
         add(job, new JobView.LogLine(line.getLevel().name(), line.getPath(), line.getMessage()));
     }
 
     /** Shows in a job's phase, and once in its log, that it is waiting for an unreachable service. */
-    synchronized void waits(UUID job, String whom, Exception why) {
-        TrackedJob heard = heard(job);
-        String phase = JobView.Progress.WAITS + whom;
-        if (!heard.progress.getPhase().equals(phase)) {
-            heard.progress = heard.progress.toBuilder().setPhase(phase).build();
-            LOG.warn("Job {} {}: {}", job, phase, why.getMessage());
+    synchronized void markBlocked(UUID job, String service, Exception cause) {
+        TrackedJob tracked = getOrLoad(job);
+        String phase = JobView.Progress.WAITS + service;
+        if (!tracked.progress.getPhase().equals(phase)) {
+            tracked.progress = tracked.progress.toBuilder().setPhase(phase).build();
+            LOG.warn("Job {} {}: {}", job, phase, cause.getMessage());
             add(
                     job,
                     new JobView.LogLine(
-                            "WARNING", "", "The job " + phase + ": " + why.getMessage()));
+                            "WARNING", "", "The job " + phase + ": " + cause.getMessage()));
         }
     }
 
     /** Shows in a job's phase why it has not begun. */
-    synchronized void waitsFor(UUID job, String what) {
-        TrackedJob heard = heard(job);
-        heard.progress = heard.progress.toBuilder().setPhase(JobView.Progress.WAITS + what).build();
+    synchronized void markWaiting(UUID job, String reason) {
+        TrackedJob tracked = getOrLoad(job);
+        tracked.progress =
+                tracked.progress.toBuilder().setPhase(JobView.Progress.WAITS + reason).build();
     }
 
-    synchronized void waitsNoMore(UUID job) {
-        TrackedJob heard = heard(job);
-        heard.progress = heard.progress.toBuilder().clearPhase().build();
+    synchronized void clearWaiting(UUID job) {
+        TrackedJob tracked = getOrLoad(job);
+        tracked.progress = tracked.progress.toBuilder().clearPhase().build();
     }
 
     /** Raises the limit of {@value #MAX_JOBS} jobs in memory by the number of running jobs. */
-    synchronized void makeRoomFor(int runningJobs) {
-        running = runningJobs;
+    synchronized void setRunningJobCount(int runningJobs) {
+        runningJobCount = runningJobs;
     }
 
-    void error(UUID job, String message) {
+    void appendError(UUID job, String message) {
         add(job, new JobView.LogLine("ERROR", "", message));
     }
 
-    private static long bytes(JobView.LogLine line) {
-        return LINE_BYTES + 2L * (line.path().length() + line.message().length());
+    private static long estimateBytes(JobView.LogLine line) {
+        return LINE_OVERHEAD_BYTES + 2L * (line.path().length() + line.message().length());
     }
 
     private synchronized void add(UUID job, JobView.LogLine line) {
-        TrackedJob heard = heard(job);
-        if (heard.tellsAgain(line)) {
+        TrackedJob tracked = getOrLoad(job);
+        if (tracked.skipIfReplayed(line)) {
             return;
         }
-        if (heard.lines.size() >= MAX_LINES || heard.bytes + bytes(line) > MAX_JOB_BYTES) {
-            heard.dropped++;
-            heard.told = heard.lines.size(); // later lines are not replays either
+        if (tracked.lines.size() >= MAX_LINES
+                || tracked.memoryBytes + estimateBytes(line) > MAX_JOB_BYTES) {
+            tracked.droppedLines++;
+            tracked.replayPosition = tracked.lines.size(); // later lines are not replays either
             return;
         }
-        heard.lines.add(line);
-        heard.bytes += bytes(line);
-        bytes += bytes(line);
-        heard.told = heard.lines.size();
-        forgetOldest();
+        tracked.lines.add(line);
+        tracked.memoryBytes += estimateBytes(line);
+        memoryBytes += estimateBytes(line);
+        tracked.replayPosition = tracked.lines.size();
+        enforceMemoryLimits();
         try {
-            byte[] text = text(line);
+            byte[] text = serialize(line);
             Files.write(
                     folder.resolve(job + ".log"),
                     text,
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
-            untilLook -= text.length;
-            if (untilLook <= 0) {
-                untilLook = mostOnDisk / 16;
-                makeRoom();
+            bytesUntilDiskCheck -= text.length;
+            if (bytesUntilDiskCheck <= 0) {
+                bytesUntilDiskCheck = maxDiskBytes / 16;
+                enforceDiskLimit();
             }
         } catch (IOException | UncheckedIOException e) {
             LOG.warn("Line of job {} may not be on disk: {}", job, e.toString());
         }
     }
 
-    private static byte[] text(JobView.LogLine line) {
+    private static byte[] serialize(JobView.LogLine line) {
         Json json =
                 Json.object()
                         .put("level", line.level())
@@ -261,68 +263,69 @@ public final class JobProgressTracker {
     }
 
     /** Empties the largest logs until all fit, so that a compromised agent evicts only its own. */
-    private void makeRoom() throws IOException {
+    private void enforceDiskLimit() throws IOException {
         record Log(File file, long bytes, long millis) {}
         List<Log> logs;
         try (Stream<Path> files = Files.list(folder)) {
             logs =
                     files.map(Path::toFile)
                             .map(file -> new Log(file, file.length(), file.lastModified()))
-                            .filter(log -> log.bytes() > SHORT_BYTES)
+                            .filter(log -> log.bytes() > SMALL_FILE_BYTES)
                             .sorted(
                                     Comparator.comparingInt((Log log) ->
                                                     Long.numberOfLeadingZeros(log.bytes()))
                                             .thenComparingLong(Log::millis))
                             .toList();
         }
-        long surplus = logs.stream().mapToLong(Log::bytes).sum() - mostOnDisk;
+        long surplus = logs.stream().mapToLong(Log::bytes).sum() - maxDiskBytes;
         for (int i = 0; surplus > 0; surplus -= logs.get(i++).bytes()) {
-            Files.write(logs.get(i).file().toPath(), text(REMOVED));
+            Files.write(logs.get(i).file().toPath(), serialize(LINES_REMOVED_NOTICE));
         }
     }
 
-    private TrackedJob heard(UUID job) {
+    private TrackedJob getOrLoad(UUID job) {
         TrackedJob known = jobs.get(job);
         if (known != null) {
             return known;
         }
-        TrackedJob heard = new TrackedJob(fromDisk(job));
-        jobs.put(job, heard);
-        bytes += heard.bytes;
-        forgetOldest();
-        return heard;
+        TrackedJob tracked = new TrackedJob(readLog(job));
+        jobs.put(job, tracked);
+        memoryBytes += tracked.memoryBytes;
+        enforceMemoryLimits();
+        return tracked;
     }
 
     /** Evicts jobs from memory; their lines stay on disk. Large logs go first, so that a compromised agent evicts only its own. */
-    private void forgetOldest() {
+    private void enforceMemoryLimits() {
         Iterator<TrackedJob> oldest = jobs.values().iterator();
-        for (int left = jobs.size(); bytes > MAX_BYTES && left > 1; left--) {
-            TrackedJob heard = oldest.next();
-            if (heard.bytes > LONG_BYTES) {
-                bytes -= heard.bytes;
+        for (int left = jobs.size(); memoryBytes > MAX_MEMORY_BYTES && left > 1; left--) {
+            TrackedJob tracked = oldest.next();
+            if (tracked.memoryBytes > LARGE_LOG_BYTES) {
+                memoryBytes -= tracked.memoryBytes;
                 oldest.remove();
             }
         }
-        while (jobs.size() > MAX_JOBS + running || jobs.size() > 1 && bytes > MAX_BYTES) {
-            bytes -= jobs.pollFirstEntry().getValue().bytes;
+        while (jobs.size() > MAX_JOBS + runningJobCount
+                || jobs.size() > 1 && memoryBytes > MAX_MEMORY_BYTES) {
+            memoryBytes -= jobs.pollFirstEntry().getValue().memoryBytes;
         }
     }
 
-    synchronized long bytes() {
-        return bytes;
+    synchronized long memoryBytes() {
+        return memoryBytes;
     }
 
     /** Returns a job's snapshot. If the job is not in memory, reads its log from disk without holding the lock. */
     public View view(UUID job) {
-        return inMemory(job).orElseGet(() -> unheard(fromDisk(job)));
+        return inMemory(job).orElseGet(() -> untrackedView(readLog(job)));
     }
 
     /** Like {@link #view}, but never reads the log file. */
-    public View brief(UUID job) {
-        return inMemory(job).orElseGet(() -> unheard(List.of()));
+    public View viewFromMemory(UUID job) {
+        return inMemory(job).orElseGet(() -> untrackedView(List.of()));
     }
 
-    private static View unheard(List<JobView.LogLine> lines) {
+    private static View untrackedView(List<JobView.LogLine> lines) {
         return new View(Progress.getDefaultInstance(), null, "", "", 0, lines);
     }
 
@@ -330,19 +333,20 @@ public final class JobProgressTracker {
         return Optional.ofNullable(jobs.get(job)).map(JobProgressTracker::copy);
     }
 
-    private static View copy(TrackedJob heard) {
-        long until = heard.untilNanos == 0 ? System.nanoTime() : heard.untilNanos;
-        List<JobView.LogLine> lines = new ArrayList<>(heard.lines);
-        if (heard.dropped > 0) {
+    private static View copy(TrackedJob tracked) {
+        long until = tracked.endNanos == 0 ? System.nanoTime() : tracked.endNanos;
+        List<JobView.LogLine> lines = new ArrayList<>(tracked.lines);
+        if (tracked.droppedLines > 0) {
             lines.add(
-                    new JobView.LogLine("WARNING", "", heard.dropped + " more lines were dropped"));
+                    new JobView.LogLine(
+                            "WARNING", "", tracked.droppedLines + " more lines were dropped"));
         }
         return new View(
-                heard.progress,
-                heard.outcome,
-                heard.input,
-                heard.output,
-                (until - heard.sinceNanos) / 1e9,
+                tracked.progress,
+                tracked.outcome,
+                tracked.input,
+                tracked.output,
+                (until - tracked.startNanos) / 1e9,
                 lines);
     }
 
@@ -350,7 +354,7 @@ public final class JobProgressTracker {
      * Merges two nodes' logs of a job: the longer one, then the lines that only the other has. The node that followed the job
      * to its end has all of the agent's lines.
      */
-    public static List<JobView.LogLine> join(
+    public static List<JobView.LogLine> mergeLogs(
             List<JobView.LogLine> one, List<JobView.LogLine> other) {
         boolean longer = one.size() >= other.size();
         List<JobView.LogLine> joined = new ArrayList<>(longer ? one : other);
@@ -360,13 +364,13 @@ public final class JobProgressTracker {
         return joined;
     }
 
-    private List<JobView.LogLine> fromDisk(UUID job) {
+    private List<JobView.LogLine> readLog(UUID job) {
         Path file = folder.resolve(job + ".log");
         if (!Files.exists(file)) {
             return List.of();
         }
         try (var reader = Files.newBufferedReader(file)) {
-            return reader.lines().limit(MAX_LINES).map(JobProgressTracker::parsed).toList();
+            return reader.lines().limit(MAX_LINES).map(JobProgressTracker::parseLine).toList();
         } catch (IOException | UncheckedIOException e) {
             return List.of(
                     new JobView.LogLine(
@@ -374,7 +378,7 @@ public final class JobProgressTracker {
         }
     }
 
-    private static JobView.LogLine parsed(String line) {
+    private static JobView.LogLine parseLine(String line) {
         try {
             var view = Json.parse(line).view();
             return new JobView.LogLine(

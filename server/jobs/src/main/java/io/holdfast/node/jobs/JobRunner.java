@@ -48,39 +48,39 @@ import org.slf4j.LoggerFactory;
  */
 public final class JobRunner implements AutoCloseable {
     /** Limits the backups whose agents are being contacted, because each needs a connection. */
-    private static final int MAX_CALLED = 512;
+    private static final int MAX_CONCURRENT_PROBES = 512;
 
-    private static final Duration CALL = Duration.ofSeconds(10);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
     /** Long enough for an agent that a script has only just started. */
-    private static final Duration NEW_AGENT_LOST_AFTER = Duration.ofSeconds(5);
+    private static final Duration FAIL_FAST_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
-    private final RaftClusterStateStore log;
-    private final NodeRpcClients peers;
-    private final JobProgressTracker journal;
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
-    private final JobFinalizer ends;
-    private final DeviceSettingsJobRunner settings;
-    private final ImportTracker imports;
-    private final Map<UUID, Follower> running = new ConcurrentHashMap<>();
+    private final JobFinalizer finalizer;
+    private final DeviceSettingsJobRunner settingsRunner;
+    private final ImportTracker importTracker;
+    private final Map<UUID, Follower> followersByJob = new ConcurrentHashMap<>();
 
     /** Jobs that this node failed to end. They are left to the next leader. */
-    private final Set<UUID> stuck = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> stuckJobs = ConcurrentHashMap.newKeySet();
 
     private final StorageCapacityCache capacities;
     private final JobSlots slots;
-    private final Semaphore lobby = new Semaphore(MAX_CALLED, true);
+    private final Semaphore probePermits = new Semaphore(MAX_CONCURRENT_PROBES, true);
 
-    private final BooleanSupplier commands;
+    private final BooleanSupplier mayCommand;
     private final Preparation preparation;
-    private volatile boolean working;
+    private volatile boolean leading;
 
     /** How long an agent may be unreachable, or claim a higher epoch that no node confirms, before its job fails. */
-    private final Supplier<Duration> agentLostAfter;
+    private final Supplier<Duration> agentTimeout;
 
     /** A step that runs before a job's order is sent to its agent. */
     public interface Preparation {
@@ -97,34 +97,34 @@ public final class JobRunner implements AutoCloseable {
 
     /** The state of the thread that follows one job. */
     private static final class Follower {
-        final AgentTimeouts patience = new AgentTimeouts(System.nanoTime());
+        final AgentTimeouts timeouts = new AgentTimeouts(System.nanoTime());
 
         /** Ensures that the job is ended only once, either by the agent's outcome or by a timeout. */
-        final AtomicBoolean ends = new AtomicBoolean();
+        final AtomicBoolean endClaimed = new AtomicBoolean();
 
         /** True from the agent's first response until the job releases its slot. */
-        volatile boolean atWork;
+        volatile boolean agentActive;
 
-        volatile boolean reads;
+        volatile boolean reading;
 
         /** See {@link JobRunner#failFast}. */
         volatile boolean failsFast;
 
         /** Null unless the job is waiting. */
-        volatile @Nullable WaitReason waitsFor;
+        volatile @Nullable WaitReason waitReason;
 
         // These four fields are confined to the job's thread.
         boolean hasSlot;
         boolean hasBegun;
         boolean isPrepared;
-        long silentSince;
+        long silentSinceNanos;
 
         volatile @Nullable Thread thread;
         volatile Context.@Nullable CancellableContext call;
-        final Context.CancellableContext preparing = Context.ROOT.withCancellation();
+        final Context.CancellableContext preparationContext = Context.ROOT.withCancellation();
 
-        void leave(JobSlots.Claim slot) {
-            atWork = false;
+        void releaseSlot(JobSlots.Claim slot) {
+            agentActive = false;
             hasSlot = false;
             slot.close();
         }
@@ -136,7 +136,7 @@ public final class JobRunner implements AutoCloseable {
             }
         }
 
-        void hangUp() {
+        void cancelCall() {
             Context.CancellableContext current = call;
             if (current != null) {
                 current.cancel(null);
@@ -149,72 +149,73 @@ public final class JobRunner implements AutoCloseable {
      * @param mayCommand whether this node may command agents; a paused process may have lost that right
      */
     public JobRunner(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            JobProgressTracker journal,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobProgressTracker progressTracker,
             SecurityAlarmSink alarms,
-            BooleanSupplier commands,
+            BooleanSupplier mayCommand,
             Preparation preparation,
-            Duration agentLostAfter) {
+            Duration agentTimeout) {
         this(
-                log,
-                peers,
-                journal,
+                stateStore,
+                rpcClients,
+                progressTracker,
                 alarms,
-                commands,
+                mayCommand,
                 preparation,
-                JobFinalizer.LOST_AFTER,
-                () -> agentLostAfter);
+                JobFinalizer.RETRY_TIMEOUT,
+                () -> agentTimeout);
     }
 
     JobRunner(
-            RaftClusterStateStore log,
-            NodeRpcClients peers,
-            JobProgressTracker journal,
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobProgressTracker progressTracker,
             SecurityAlarmSink alarms,
-            BooleanSupplier commands,
+            BooleanSupplier mayCommand,
             Preparation preparation,
-            Duration lostAfter,
-            Supplier<Duration> agentLostAfter) {
-        this.agentLostAfter = agentLostAfter;
-        this.commands = commands;
+            Duration finalizerTimeout,
+            Supplier<Duration> agentTimeout) {
+        this.agentTimeout = agentTimeout;
+        this.mayCommand = mayCommand;
         this.preparation = preparation;
-        this.log = log;
-        this.peers = peers;
-        this.capacities = new StorageCapacityCache(peers);
-        this.slots = new JobSlots(capacities::of);
-        this.journal = journal;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.capacities = new StorageCapacityCache(rpcClients);
+        this.slots = new JobSlots(capacities::get);
+        this.progressTracker = progressTracker;
         this.alarms = alarms;
-        this.ends = new JobFinalizer(log, peers, journal, alarms, lostAfter);
-        this.settings = new DeviceSettingsJobRunner(peers, journal, alarms);
-        this.imports = new ImportTracker(journal);
+        this.finalizer =
+                new JobFinalizer(stateStore, rpcClients, progressTracker, alarms, finalizerTimeout);
+        this.settingsRunner = new DeviceSettingsJobRunner(rpcClients, progressTracker, alarms);
+        this.importTracker = new ImportTracker(progressTracker);
     }
 
     /** Returns the receiver of import reports. Imports do not run on an agent. */
-    public ImportTracker imports() {
-        return imports;
+    public ImportTracker importTracker() {
+        return importTracker;
     }
 
     /** Called when this node becomes the active site's leader: takes over every open job. */
     public void start() {
-        working = true;
-        stuck.clear();
-        log.state().openJobs().forEach(job -> follow(job.id()));
+        leading = true;
+        stuckJobs.clear();
+        stateStore.state().openJobs().forEach(job -> follow(job.id()));
     }
 
     /** Called when this node loses leadership: stops following the jobs, without ending them. */
     public void stop() {
-        working = false;
-        running.values().forEach(Follower::interrupt);
+        leading = false;
+        followersByJob.values().forEach(Follower::interrupt);
     }
 
     /** Follows an open job until its outcome is in Raft. Harmless when it is followed already. */
     public void follow(UUID job) {
-        if (!working) {
+        if (!leading) {
             return;
         }
-        journal.makeRoomFor(running.size());
-        running.computeIfAbsent(
+        progressTracker.setRunningJobCount(followersByJob.size());
+        followersByJob.computeIfAbsent(
                 job,
                 id -> {
                     Follower follower = new Follower();
@@ -228,7 +229,7 @@ public final class JobRunner implements AutoCloseable {
 
     /** Makes a job fail within seconds if nothing listens at its agent's address. For new and roaming agents. */
     public void failFast(UUID job) {
-        Follower follower = running.get(job);
+        Follower follower = followersByJob.get(job);
         if (follower != null) {
             follower.failsFast = true;
         }
@@ -246,157 +247,164 @@ public final class JobRunner implements AutoCloseable {
 
     private void stop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
         if (job.isImport()) {
-            imports.cancel(
+            importTracker.cancel(
                     job.id(),
                     reason == CancelRequest.Reason.CHECKPOINT
                             ? "Stopped for a switchover; run the import again"
                             : "Cancelled on request");
             return;
         }
-        Follower follower = running.get(job.id());
+        Follower follower = followersByJob.get(job.id());
         if (follower != null) {
-            follower.patience.asked(reason, System.nanoTime());
-            follower.preparing.cancel(null);
+            follower.timeouts.recordStopRequest(reason, System.nanoTime());
+            follower.preparationContext.cancel(null);
         }
-        tellToStop(job, reason);
+        sendStopRequest(job, reason);
     }
 
-    private void tellToStop(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
+    private void sendStopRequest(JobRecord job, CancelRequest.Reason reason)
+            throws RemoteException {
+        Endpoint agent = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
         try {
-            peers.agent(agent, job.client(), Duration.ofSeconds(10))
+            rpcClients
+                    .agent(agent, job.client(), Duration.ofSeconds(10))
                     .cancel(
                             CancelRequest.newBuilder()
-                                    .setContext(peers.context())
+                                    .setContext(rpcClients.context())
                                     .setJob(WireCodec.bytes(job.id()))
                                     .setReason(reason)
                                     .build());
         } catch (StatusRuntimeException e) {
-            throw AgentReportTruncator.refusal(e);
+            throw AgentReportTruncator.wrapError(e);
         }
     }
 
     /** Ends the jobs whose agents have timed out or were revoked. Called periodically. */
-    void endOverdue(long nowNanos) {
-        peers.cutRevoked(); // their jobs reconnect, and reject the revoked agent
+    void endTimedOutJobs(long nowNanos) {
+        rpcClients.closeRevokedChannels(); // their jobs reconnect, and reject the revoked agent
         slots.refresh();
 
-        for (Map.Entry<UUID, Follower> entry : running.entrySet()) {
+        for (Map.Entry<UUID, Follower> entry : followersByJob.entrySet()) {
             Follower follower = entry.getValue();
-            Optional<AgentTimeouts.Verdict> verdict = follower.patience.verdict(nowNanos);
+            Optional<AgentTimeouts.Verdict> verdict = follower.timeouts.verdictIfExpired(nowNanos);
             Optional<JobRecord> job =
-                    log.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
-            if (verdict.isEmpty() || job.isEmpty() || !follower.ends.compareAndSet(false, true)) {
+                    stateStore.state().job(entry.getKey()).filter(j -> j.state() == JobState.OPEN);
+            if (verdict.isEmpty()
+                    || job.isEmpty()
+                    || !follower.endClaimed.compareAndSet(false, true)) {
                 continue;
             }
             Thread.ofVirtual()
                     .name("end-" + entry.getKey())
-                    .start(() -> endWithout(job.get(), verdict.get(), follower));
+                    .start(() -> endWithoutAgent(job.get(), verdict.get(), follower));
         }
     }
 
-    private void endWithout(JobRecord job, AgentTimeouts.Verdict verdict, Follower follower) {
-        LOG.warn("Job {} of {}: {}", job.id(), ends.subject(job), verdict.why());
+    private void endWithoutAgent(JobRecord job, AgentTimeouts.Verdict verdict, Follower follower) {
+        LOG.warn("Job {} of {}: {}", job.id(), finalizer.alarmSubject(job), verdict.message());
         try {
             String message =
                     verdict.state() == JobState.CHECKPOINTED
-                            ? JobDrainPlanner.message(job, log.state().draining())
+                            ? JobDrainPlanner.checkpointMessage(job, stateStore.state().draining())
                             : "";
-            journal.error(job.id(), verdict.why());
-            ends.commitEnd(
+            progressTracker.appendError(job.id(), verdict.message());
+            finalizer.commitEnd(
                     job,
                     verdict.state(),
                     EndReason.AGENT_UNREACHABLE,
-                    message.isEmpty() ? verdict.why() : message + ". " + verdict.why());
+                    message.isEmpty() ? verdict.message() : message + ". " + verdict.message());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            follower.hangUp();
+            follower.cancelCall();
         }
     }
 
     /** Whether a job's agent has responded and is not done, so that the job holds or awaits a slot. */
-    public boolean isAtWork(UUID job) {
-        Follower follower = running.get(job);
-        return follower != null && follower.atWork;
+    public boolean isAgentActive(UUID job) {
+        Follower follower = followersByJob.get(job);
+        return follower != null && follower.agentActive;
     }
 
     /** Whether a job's agent has reported reading any data. */
     public boolean isReading(UUID job) {
-        Follower follower = running.get(job);
-        return follower != null && follower.reads;
+        Follower follower = followersByJob.get(job);
+        return follower != null && follower.reading;
     }
 
     /** Blocks briefly when a storage is asked for the first time. */
     public StorageCapacity capacityOf(Endpoint storage) {
-        return capacities.of(storage);
+        return capacities.get(storage);
     }
 
     /** One reason for each open job that waits. */
-    public Stream<WaitReason> waits() {
-        return running.values().stream().flatMap(follower -> Stream.ofNullable(follower.waitsFor));
+    public Stream<WaitReason> waitReasons() {
+        return followersByJob.values().stream()
+                .flatMap(follower -> Stream.ofNullable(follower.waitReason));
     }
 
     /** Whether no job is being followed. */
-    public boolean idle() {
-        return running.isEmpty();
+    public boolean isIdle() {
+        return followersByJob.isEmpty();
     }
 
     /** Follows all open jobs, including those whose opening this node learned of late. */
     void followAll() {
-        log.state().openJobs().stream()
+        stateStore.state().openJobs().stream()
                 .map(JobRecord::id)
-                .filter(id -> !stuck.contains(id))
+                .filter(id -> !stuckJobs.contains(id))
                 .forEach(this::follow);
     }
 
     private void runGuarded(UUID id, Follower follower) {
-        Optional<JobRecord> job = log.state().job(id);
+        Optional<JobRecord> job = stateStore.state().job(id);
         boolean backup = job.filter(JobRecord::isBackup).isPresent();
-        Consumer<WaitReason> waits = reason -> waits(id, follower, reason);
-        try (JobSlots.Claim part = slots.new Claim(backup, waits, follower.preparing);
-                JobSlots.Claim slot = slots.new Claim(backup, waits, follower.preparing)) {
+        Consumer<WaitReason> onWait = reason -> markWaiting(id, follower, reason);
+        try (JobSlots.Claim clientSlot =
+                        slots.new Claim(backup, onWait, follower.preparationContext);
+                JobSlots.Claim slot =
+                        slots.new Claim(backup, onWait, follower.preparationContext)) {
             if (job.isPresent()) {
-                new OtherMachineBackups(log, peers, this::follow)
-                        .before(job.get(), follower.patience::wasAsked);
+                new OtherMachineBackups(stateStore, rpcClients, this::follow)
+                        .runBefore(job.get(), follower.timeouts::isStopRequested);
                 if (job.get().jobKind().takesClientSlot()) {
-                    part.ofClient(job.get().client());
+                    clientSlot.acquireClientSlot(job.get().client());
                 }
-                goesOn(id, follower);
+                clearWaiting(id, follower);
                 run(id, follower, slot);
             }
         } catch (InterruptedException e) {
             LOG.info("Job {} is left to the next leader", id);
         } catch (RuntimeException e) {
             LOG.error("Job {} cannot be completed: {}", id, e.toString(), e);
-            giveUp(id, e);
+            failAfterError(id, e);
         } finally {
-            running.remove(id);
+            followersByJob.remove(id);
         }
     }
 
-    private void waits(UUID id, Follower follower, WaitReason reason) {
-        follower.waitsFor = reason;
-        journal.waitsFor(id, reason.what());
+    private void markWaiting(UUID id, Follower follower, WaitReason reason) {
+        follower.waitReason = reason;
+        progressTracker.markWaiting(id, reason.description());
     }
 
-    private void goesOn(UUID id, Follower follower) {
-        if (follower.waitsFor != null) {
-            follower.waitsFor = null;
-            journal.waitsNoMore(id);
+    private void clearWaiting(UUID id, Follower follower) {
+        if (follower.waitReason != null) {
+            follower.waitReason = null;
+            progressTracker.clearWaiting(id);
         }
     }
 
     /** Fails a job after an unexpected exception, because a job that stays open would block every switchover. */
-    private void giveUp(UUID id, RuntimeException why) {
+    private void failAfterError(UUID id, RuntimeException cause) {
         try {
             Optional<JobRecord> job =
-                    log.state().job(id).filter(j -> j.state() == JobState.OPEN && working);
+                    stateStore.state().job(id).filter(j -> j.state() == JobState.OPEN && leading);
             if (job.isPresent()) {
-                ends.refuse(
+                finalizer.fail(
                         job.get(),
                         "The server could not complete the job: "
-                                + why
+                                + cause
                                 + ". This is a bug in holdfast; the node's log says more");
                 return;
             }
@@ -405,23 +413,25 @@ public final class JobRunner implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.error("Job {} stays open", id, e);
         }
-        stuck.add(id);
+        stuckJobs.add(id);
     }
 
     private void run(UUID id, Follower follower, JobSlots.Claim slot) throws InterruptedException {
-        follower.silentSince = System.nanoTime();
-        while (working) {
-            if (!commands.getAsBoolean()) {
-                Thread.sleep(RETRY_PAUSE);
+        follower.silentSinceNanos = System.nanoTime();
+        while (leading) {
+            if (!mayCommand.getAsBoolean()) {
+                Thread.sleep(RETRY_DELAY);
                 continue;
             }
-            Optional<JobRecord> record = log.state().job(id);
-            if (record.isEmpty() || record.get().state() != JobState.OPEN || follower.ends.get()) {
+            Optional<JobRecord> record = stateStore.state().job(id);
+            if (record.isEmpty()
+                    || record.get().state() != JobState.OPEN
+                    || follower.endClaimed.get()) {
                 return;
             }
             try {
                 if (record.get().isImport()) {
-                    ends.end(record.get(), imports.await(id));
+                    finalizer.end(record.get(), importTracker.awaitOutcome(id));
                     return;
                 }
                 if (!follower.hasSlot) {
@@ -431,63 +441,66 @@ public final class JobRunner implements AutoCloseable {
                 if (!follower.isPrepared) {
                     long from = System.nanoTime();
                     prepare(record.get(), follower);
-                    follower.silentSince += System.nanoTime() - from;
+                    follower.silentSinceNanos += System.nanoTime() - from;
                     follower.isPrepared = true;
                     continue; // the job may have ended meanwhile
                 }
-                Outcome outcome = order(record.get(), follower);
-                follower.leave(slot); // so that an unreachable catalog delays only its own clients
-                if (follower.ends.compareAndSet(false, true)) {
-                    ends.end(record.get(), believed(record.get(), outcome, follower));
+                Outcome outcome = execute(record.get(), follower);
+                follower.releaseSlot(
+                        slot); // so that an unreachable catalog delays only its own clients
+                if (follower.endClaimed.compareAndSet(false, true)) {
+                    finalizer.end(
+                            record.get(), validateCheckpoint(record.get(), outcome, follower));
                 }
                 return;
             } catch (ApiException e) {
-                ends.refuse(
+                finalizer.fail(
                         record.get(),
                         e.kind() == ApiException.Kind.USAGE ? EndReason.REFUSED : EndReason.OTHER,
                         e.getMessage() + ". " + e.next());
                 return;
             } catch (RemoteException.Refused e) {
                 if (e.stale()) {
-                    log.refusedBy("catalog of job " + id, e);
+                    stateStore.onRefusal("catalog of job " + id, e);
                     return;
                 }
-                ends.refuse(
-                        record.get(), StateQueries.in(log.state()).readable("" + e.getMessage()));
+                finalizer.fail(
+                        record.get(),
+                        StateQueries.of(stateStore.state()).withDisplayNames("" + e.getMessage()));
                 return;
             } catch (HigherEpoch e) {
                 // Only nodes are trusted about the epoch, and they are polled continuously.
-                if (System.nanoTime() - follower.silentSince > agentLostAfter.get().toNanos()) {
-                    refuseOvertaken(record.get(), e);
+                if (System.nanoTime() - follower.silentSinceNanos > agentTimeout.get().toNanos()) {
+                    failForUnknownEpoch(record.get(), e);
                     return;
                 }
-                Thread.sleep(RETRY_PAUSE);
+                Thread.sleep(RETRY_DELAY);
             } catch (Followed e) {
                 follower.hasBegun = true;
-                follower.silentSince = System.nanoTime();
-                Thread.sleep(RETRY_PAUSE);
+                follower.silentSinceNanos = System.nanoTime();
+                Thread.sleep(RETRY_DELAY);
             } catch (RemoteException e) {
-                long silent = System.nanoTime() - follower.silentSince;
+                long silent = System.nanoTime() - follower.silentSinceNanos;
                 Optional<String> notConnected = AgentReportTruncator.connectFailure(e);
                 boolean unreached = !follower.hasBegun && notConnected.isPresent();
                 if (silent
-                        > (unreached && follower.failsFast
-                                        ? NEW_AGENT_LOST_AFTER
-                                        : agentLostAfter.get())
+                        > (unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get())
                                 .toNanos()) {
-                    ends.endUnanswered(
+                    finalizer.failUnreachable(
                             record.get(), silent, notConnected.orElse("" + e.getMessage()));
                     return;
                 }
                 if (follower.hasBegun) {
-                    Thread.sleep(RETRY_PAUSE); // the agent may still be working, so the job keeps its slot
+                    Thread.sleep(
+                            RETRY_DELAY); // the agent may still be working, so the job keeps its
+                    // slot
                 } else {
                     if (unreached) {
-                        follower.waitsFor = WaitReason.AGENT;
-                        journal.waitsFor(id, "its agent, which does not answer");
+                        follower.waitReason = WaitReason.AGENT;
+                        progressTracker.markWaiting(id, "its agent, which does not answer");
                     }
-                    follower.leave(slot);
-                    Thread.sleep(RETRY_PAUSE.plusNanos(silent / 10));
+                    follower.releaseSlot(slot);
+                    Thread.sleep(RETRY_DELAY.plusNanos(silent / 10));
                 }
             }
         }
@@ -499,21 +512,22 @@ public final class JobRunner implements AutoCloseable {
      */
     private void prepare(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
-        Context before = follower.preparing.attach();
+        Context before = follower.preparationContext.attach();
         try {
-            preparation.prepare(job, line -> journal.line(job.id(), line));
-            DedupDomainMoveSender.before(job, StateQueries.in(log.state()), peers);
+            preparation.prepare(job, line -> progressTracker.appendLog(job.id(), line));
+            DedupDomainMoveSender.deliverBeforeBackup(
+                    job, StateQueries.of(stateStore.state()), rpcClients);
         } catch (ApiException | RemoteException e) {
-            if (!follower.patience.wasAsked()) {
+            if (!follower.timeouts.isStopRequested()) {
                 throw e;
             }
         } finally {
-            follower.preparing.detach(before);
+            follower.preparationContext.detach(before);
         }
-        Optional<CancelRequest.Reason> stopped = follower.patience.reason();
+        Optional<CancelRequest.Reason> stopped = follower.timeouts.stopReason();
         if (stopped.isPresent()) {
             try {
-                tellToStop(job, stopped.get());
+                sendStopRequest(job, stopped.get());
             } catch (RemoteException.Refused e) {
                 if (e.stale()) {
                     throw new HigherEpoch(e);
@@ -529,36 +543,39 @@ public final class JobRunner implements AutoCloseable {
         boolean queues = job.isBackup(); // dead agents delay no restore
         long from = System.nanoTime();
         if (queues) {
-            lobby.acquire();
+            probePermits.acquire();
         }
-        follower.silentSince += System.nanoTime() - from;
+        follower.silentSinceNanos += System.nanoTime() - from;
         boolean oldAgent;
         try {
             oldAgent = isOldAgent(job);
         } finally {
             if (queues) {
-                lobby.release();
+                probePermits.release();
             }
         }
-        follower.atWork = true;
+        follower.agentActive = true;
         from = System.nanoTime();
         Job.Pair pair = job.job().pairs().getFirst();
         Endpoint storage = (job.isBackup() ? pair.output() : pair.input()).endpoint();
-        slot.atStorage(StateQueries.in(log.state()).now(storage).orElse(storage), oldAgent);
-        follower.silentSince += System.nanoTime() - from;
+        slot.acquireStorageSlots(
+                StateQueries.of(stateStore.state()).currentAddress(storage).orElse(storage),
+                oldAgent);
+        follower.silentSinceNanos += System.nanoTime() - from;
         follower.hasSlot = true;
-        goesOn(job.id(), follower);
+        clearWaiting(job.id(), follower);
     }
 
     /** Also serves as the reachability probe. A refusal counts as reachable, and is reported when the order is sent. */
     private boolean isOldAgent(JobRecord job) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(StateQueries.in(log.state()), job);
+        Endpoint agent = JobPlanner.agentOf(StateQueries.of(stateStore.state()), job);
         try {
-            return !peers.agent(agent, job.client(), CALL)
-                    .describe(DescribeRequest.newBuilder().setContext(peers.context()).build())
+            return !rpcClients
+                    .agent(agent, job.client(), PROBE_TIMEOUT)
+                    .describe(DescribeRequest.newBuilder().setContext(rpcClients.context()).build())
                     .getCanAsk();
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportTruncator.refusal(e);
+            RemoteException remote = AgentReportTruncator.wrapError(e);
             if (!(remote instanceof RemoteException.Refused)) {
                 throw remote;
             }
@@ -580,11 +597,11 @@ public final class JobRunner implements AutoCloseable {
         }
     }
 
-    private void refuseOvertaken(JobRecord job, HigherEpoch e) throws InterruptedException {
+    private void failForUnknownEpoch(JobRecord job, HigherEpoch e) throws InterruptedException {
         String message =
                 "The agent follows a failover that this node does not know of: " + e.getMessage();
-        alarms.raise(ends.subject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
-        ends.refuse(
+        alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
+        finalizer.fail(
                 job,
                 message
                         + ". If DR has taken over, it backs this client up now; if DR was lost since, restart this site's nodes. If DR never took over, check that machine, then reinstall its agent");
@@ -595,58 +612,61 @@ public final class JobRunner implements AutoCloseable {
      * otherwise evict all other jobs from the cluster state within hours. The first is always accepted, since an earlier leader may
      * have requested it for an aborted switchover. A cancelled job is never resumed.
      */
-    private Outcome believed(JobRecord job, Outcome said, Follower follower) {
-        if (said.getState() != Outcome.State.CHECKPOINTED) {
-            return said;
+    private Outcome validateCheckpoint(JobRecord job, Outcome reported, Follower follower) {
+        if (reported.getState() != Outcome.State.CHECKPOINTED) {
+            return reported;
         }
-        if (follower.patience.reason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
-            return said.toBuilder().setState(Outcome.State.CANCELLED).build();
+        if (follower.timeouts.stopReason().equals(Optional.of(CancelRequest.Reason.ON_REQUEST))) {
+            return reported.toBuilder().setState(Outcome.State.CANCELLED).build();
         }
         if (job.continues().isEmpty()
-                || follower.patience.wasAsked()
-                || log.state().draining().isPresent()) {
-            return said;
+                || follower.timeouts.isStopRequested()
+                || stateStore.state().draining().isPresent()) {
+            return reported;
         }
         String message =
                 "The agent keeps reporting that a switchover stopped its backup, but there is none";
-        alarms.raise(ends.subject(job), SecurityAlarmSink.FALSE_REPORT, message);
-        return said.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
+        alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FALSE_REPORT, message);
+        return reported.toBuilder().setState(Outcome.State.FAILED).setMessage(message).build();
     }
 
-    private Outcome order(JobRecord job, Follower follower)
+    private Outcome execute(JobRecord job, Follower follower)
             throws RemoteException, InterruptedException {
-        StateQueries lookup = StateQueries.in(log.state());
-        if (DeviceSettingsJobRunner.isOf(job)) {
-            return settings.run(lookup, job);
+        StateQueries queries = StateQueries.of(stateStore.state());
+        if (DeviceSettingsJobRunner.isSettingsJob(job)) {
+            return settingsRunner.run(queries, job);
         }
-        JobOrder order = orderOf(lookup, job);
-        Endpoint endpoint = JobPlanner.agentOf(lookup, job);
-        journal.attach(job.id(), order.getInput(), order.getOutput());
-        boolean heard = false;
+        JobOrder order = orderOf(queries, job);
+        Endpoint endpoint = JobPlanner.agentOf(queries, job);
+        progressTracker.attach(job.id(), order.getInput(), order.getOutput());
+        boolean responded = false;
         Context.CancellableContext call = Context.current().withCancellation();
         Context before = call.attach();
         follower.call = call;
         try {
-            follower.patience.heard(System.nanoTime());
-            MediaAgentGrpc.MediaAgentBlockingStub agent = peers.agent(endpoint, job.client());
+            follower.timeouts.recordContact(System.nanoTime());
+            MediaAgentGrpc.MediaAgentBlockingStub agent = rpcClients.agent(endpoint, job.client());
             Iterator<JobEvent> events = agent.run(order);
-            JobEventRateLimiter pace = new JobEventRateLimiter();
+            JobEventRateLimiter rateLimiter = new JobEventRateLimiter();
             while (events.hasNext()) {
                 JobEvent event = events.next();
-                pace.heard(event);
-                heard = true;
-                follower.patience.heard(System.nanoTime());
+                rateLimiter.throttle(event);
+                responded = true;
+                follower.timeouts.recordContact(System.nanoTime());
                 switch (event.getEventCase()) {
                     case PROGRESS -> {
-                        follower.reads =
+                        follower.reading =
                                 event.getProgress().getFiles() > 0
                                         || event.getProgress().getBytesRead() > 0;
-                        journal.progress(job.id(), AgentReportTruncator.brief(event.getProgress()));
+                        progressTracker.recordProgress(
+                                job.id(), AgentReportTruncator.truncate(event.getProgress()));
                     }
-                    case LOG -> journal.line(job.id(), AgentReportTruncator.brief(event.getLog()));
+                    case LOG ->
+                            progressTracker.appendLog(
+                                    job.id(), AgentReportTruncator.truncate(event.getLog()));
                     case OUTCOME -> {
-                        Outcome outcome = AgentReportTruncator.brief(event.getOutcome());
-                        journal.progress(job.id(), outcome.getTotals());
+                        Outcome outcome = AgentReportTruncator.truncate(event.getOutcome());
+                        progressTracker.recordProgress(job.id(), outcome.getTotals());
                         return outcome;
                     }
                     case EVENT_NOT_SET ->
@@ -661,16 +681,16 @@ public final class JobRunner implements AutoCloseable {
                             + " without outcome",
                     null);
         } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportTruncator.refusal(e);
+            RemoteException remote = AgentReportTruncator.wrapError(e);
             if (remote instanceof RemoteException.Refused refused && refused.stale()) {
                 throw new HigherEpoch(refused);
             }
-            if (heard && !(remote instanceof RemoteException.Refused)) {
+            if (responded && !(remote instanceof RemoteException.Refused)) {
                 throw new Followed(remote);
             }
             throw remote;
         } finally {
-            follower.patience.hungUp();
+            follower.timeouts.recordDisconnect();
             follower.call = null;
             call.detach(before);
             call.cancel(null);
@@ -678,11 +698,11 @@ public final class JobRunner implements AutoCloseable {
     }
 
     /** The order of an open job, with its ticket. */
-    public JobOrder orderOf(StateQueries lookup, JobRecord job) throws RemoteException {
-        return new JobOrderFactory(peers).of(lookup, job);
+    public JobOrder orderOf(StateQueries queries, JobRecord job) throws RemoteException {
+        return new JobOrderFactory(rpcClients).create(queries, job);
     }
 
-    public static JobView.State stateOf(JobState state) {
+    public static JobView.State toViewState(JobState state) {
         return JobView.State.valueOf(state.name());
     }
 

@@ -49,13 +49,13 @@ import org.slf4j.LoggerFactory;
 public final class JobScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(JobScheduler.class);
 
-    private static final int SAMPLES = 3;
+    private static final int REHEARSAL_SAMPLES = 3;
 
     /** Rounds run every second, so a longer gap means that starts were missed. Also the interval of the full scan. */
-    private static final Duration PAUSE = Duration.ofSeconds(10);
+    private static final Duration MAX_ROUND_GAP = Duration.ofSeconds(10);
 
     /** The growing spans in which a missed start is searched. */
-    private static final List<Duration> BACK =
+    private static final List<Duration> LOOKBACK_SPANS =
             List.of(
                     Duration.ofHours(1),
                     Duration.ofDays(1),
@@ -63,20 +63,20 @@ public final class JobScheduler {
                     Duration.ofDays(32),
                     Duration.ofDays(367));
 
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
     private final InstantSource clock;
 
-    private Instant checked;
-    private Instant nextLook = Instant.MIN;
-    private @Nullable Epoch led;
+    private Instant lastRoundTime;
+    private Instant nextFullScan = Instant.MIN;
+    private @Nullable Epoch lastEpoch;
     private Set<UUID> survivors = Set.of();
-    private final DueBackupQueue waiting = new DueBackupQueue();
-    private final Consumer<Requests.Backup> start;
-    private final Consumer<Requests.Rehearsal> rehearse;
-    private final Predicate<UUID> isAtWork;
+    private final DueBackupQueue dueQueue = new DueBackupQueue();
+    private final Consumer<Requests.Backup> backupStarter;
+    private final Consumer<Requests.Rehearsal> rehearsalRunner;
+    private final Predicate<UUID> isAgentActive;
     private final Predicate<UUID> isReading;
     private final Predicate<UUID> isConnected;
-    private final Supplier<Set<Endpoint>> silentCatalogs;
+    private final Supplier<Set<Endpoint>> unreachableCatalogs;
     private final Function<Endpoint, StorageCapacity> capacities;
 
     /**
@@ -85,123 +85,136 @@ public final class JobScheduler {
      * @param isConnected whether a roaming client can be reached
      */
     public JobScheduler(
-            Supplier<ClusterState> record,
+            Supplier<ClusterState> clusterState,
             InstantSource clock,
-            Consumer<Requests.Backup> start,
-            Consumer<Requests.Rehearsal> rehearse,
-            Predicate<UUID> isAtWork,
+            Consumer<Requests.Backup> backupStarter,
+            Consumer<Requests.Rehearsal> rehearsalRunner,
+            Predicate<UUID> isAgentActive,
             Predicate<UUID> isReading,
             Predicate<UUID> isConnected,
-            Supplier<Set<Endpoint>> silentCatalogs,
+            Supplier<Set<Endpoint>> unreachableCatalogs,
             Function<Endpoint, StorageCapacity> capacities) {
-        this.record = record;
+        this.clusterState = clusterState;
         this.clock = clock;
-        this.checked = clock.instant();
-        this.start = start;
-        this.rehearse = rehearse;
-        this.isAtWork = isAtWork;
+        this.lastRoundTime = clock.instant();
+        this.backupStarter = backupStarter;
+        this.rehearsalRunner = rehearsalRunner;
+        this.isAgentActive = isAgentActive;
         this.isReading = isReading;
         this.isConnected = isConnected;
-        this.silentCatalogs = silentCatalogs;
+        this.unreachableCatalogs = unreachableCatalogs;
         this.capacities = capacities;
     }
 
     /** One reason for each due backup that has no job yet. Does not block. */
-    public Stream<WaitReason> waits() {
-        return waiting.waits().stream();
+    public Stream<WaitReason> waitReasons() {
+        return dueQueue.waitReasons().stream();
     }
 
     /** Queues the backups that became due since the last round, and starts as many as there are slots for. */
-    public synchronized void round() {
+    public synchronized void runOnce() {
         Instant now = clock.instant();
-        Instant last = checked;
+        Instant last = lastRoundTime;
         Instant since = last.isBefore(now.minusSeconds(60)) ? now.minusSeconds(60) : last;
-        checked = now;
-        StateQueries lookup = StateQueries.in(record.get());
-        for (VersionedResource resource : lookup.state().resources(Resource.Type.SCHEDULE)) {
+        lastRoundTime = now;
+        StateQueries queries = StateQueries.of(clusterState.get());
+        for (VersionedResource resource : queries.state().resources(Resource.Type.SCHEDULE)) {
             ScheduleResource schedule = ScheduleResource.of(resource.resource());
             if (schedule.isOfRehearsals()) {
                 UUID id = resource.resource().id();
-                due(schedule, since, now).ifPresent(at -> rehearse(lookup, id, at));
+                firstStart(schedule, since, now).ifPresent(at -> startRehearsal(queries, id, at));
             }
         }
-        BackupStartTimes turns = new BackupStartTimes(lookup, now);
+        BackupStartTimes startTimes = new BackupStartTimes(queries, now);
         boolean paused =
-                !lookup.state().epoch().equals(led)
-                        || Duration.between(last, now).compareTo(PAUSE) > 0;
-        led = lookup.state().epoch();
+                !queries.state().epoch().equals(lastEpoch)
+                        || Duration.between(last, now).compareTo(MAX_ROUND_GAP) > 0;
+        lastEpoch = queries.state().epoch();
         if (paused) {
-            waiting.clear();
-            backed(lookup).forEach(client -> makeUp(lookup, turns, client));
+            dueQueue.clear();
+            scheduledClients(queries).forEach(client -> enqueueMissed(queries, startTimes, client));
         }
         // A survivor appears only some time after the failover, or after its own outage.
         Set<UUID> before = survivors;
-        survivors = lookup.state().survivors();
+        survivors = queries.state().survivors();
         survivors.stream()
                 .filter(id -> !paused && !before.contains(id))
-                .flatMap(id -> lookup.client(id).stream())
-                .filter(lookup::isSurvivor)
-                .forEach(client -> makeUp(lookup, turns, client));
+                .flatMap(id -> queries.client(id).stream())
+                .filter(queries::isSurvivor)
+                .forEach(client -> enqueueMissed(queries, startTimes, client));
         // A schedule is read once for its group, not for each of its clients.
         Map<String, Optional<Instant>> starts = new HashMap<>();
-        for (Client client : lookup.clients()) {
-            starts.computeIfAbsent(client.view().group(), _ -> due(lookup, client, since, now))
+        for (Client client : queries.clients()) {
+            starts.computeIfAbsent(
+                            client.view().group(), _ -> firstStart(queries, client, since, now))
                     .filter(due ->
-                            isBacked(lookup, client) && due.isAfter(BackupStartTimes.added(client)))
-                    .ifPresent(due -> queue(lookup, turns, client, due));
+                            isScheduled(queries, client)
+                                    && due.isAfter(BackupStartTimes.addedAt(client)))
+                    .ifPresent(due -> enqueue(queries, startTimes, client, due));
         }
-        if (paused || !now.isBefore(nextLook) || now.isBefore(last)) {
-            nextLook = now.plus(PAUSE);
-            backed(lookup)
+        if (paused || !now.isBefore(nextFullScan) || now.isBefore(last)) {
+            nextFullScan = now.plus(MAX_ROUND_GAP);
+            scheduledClients(queries)
                     .forEach(client ->
-                            turns.owed(client)
-                                    .ifPresent(opened -> queue(lookup, turns, client, opened)));
-            waiting.forRpo(outsideWindows(lookup, turns, now));
+                            startTimes
+                                    .pendingWindowStart(client)
+                                    .ifPresent(opened ->
+                                            enqueue(queries, startTimes, client, opened)));
+            dueQueue.setImmediate(immediateBackups(queries, startTimes, now));
         }
-        waiting.take(lookup, turns, now, isAtWork, isReading, silentCatalogs.get(), capacities)
-                .forEach(turn -> fire(lookup, turn));
+        dueQueue.takeStartable(
+                        queries,
+                        startTimes,
+                        now,
+                        isAgentActive,
+                        isReading,
+                        unreachableCatalogs.get(),
+                        capacities)
+                .forEach(dueBackup -> startBackup(queries, dueBackup));
     }
 
-    private static Stream<Client> backed(StateQueries lookup) {
-        return lookup.clients().stream().filter(client -> isBacked(lookup, client));
+    private static Stream<Client> scheduledClients(StateQueries queries) {
+        return queries.clients().stream().filter(client -> isScheduled(queries, client));
     }
 
     /** Whether a client is backed up by the regular schedule. Roaming clients are not: they are due only while connected. */
-    private static boolean isBacked(StateQueries lookup, Client client) {
-        return lookup.unbacked(client, lookup.state().epoch().site()).isEmpty()
-                && !roams(lookup, client);
+    private static boolean isScheduled(StateQueries queries, Client client) {
+        return queries.noBackupReason(client, queries.state().epoch().site()).isEmpty()
+                && !isRoaming(queries, client);
     }
 
     /** At DR, a roaming client's stand-in is dialled like any other. */
-    private static boolean roams(StateQueries lookup, Client client) {
+    private static boolean isRoaming(StateQueries queries, Client client) {
         return client.view().roaming()
-                && (client.view().isAtNeitherSite() || lookup.state().epoch().site() != Site.DR);
+                && (client.view().isAtNeitherSite() || queries.state().epoch().site() != Site.DR);
     }
 
-    private List<DueBackup> outsideWindows(
-            StateQueries lookup, BackupStartTimes turns, Instant now) {
-        List<DueBackup> due = forRpo(lookup, now);
+    private List<DueBackup> immediateBackups(
+            StateQueries queries, BackupStartTimes startTimes, Instant now) {
+        List<DueBackup> due = dueForRpo(queries, now);
         Set<UUID> away = new HashSet<>();
-        for (Client client : lookup.clients()) {
-            if (roams(lookup, client) && !isConnected.test(client.id())) {
+        for (Client client : queries.clients()) {
+            if (isRoaming(queries, client) && !isConnected.test(client.id())) {
                 away.add(client.id());
-            } else if (roams(lookup, client) && !client.view().retired()) {
-                RoamingBackups.due(lookup, turns, client, now).ifPresent(due::add);
+            } else if (isRoaming(queries, client) && !client.view().retired()) {
+                RoamingBackups.dueBackup(queries, startTimes, client, now).ifPresent(due::add);
             }
         }
-        due.removeIf(turn -> away.contains(turn.client()));
+        due.removeIf(dueBackup -> away.contains(dueBackup.client()));
         return due;
     }
 
     /** Queues a client's backup for one start of its schedule. */
-    private void queue(StateQueries lookup, BackupStartTimes turns, Client client, Instant due) {
-        ScheduleResource schedule = schedule(lookup, client).orElseThrow();
+    private void enqueue(
+            StateQueries queries, BackupStartTimes startTimes, Client client, Instant due) {
+        ScheduleResource schedule = backupScheduleOf(queries, client).orElseThrow();
         Optional<Instant> window = schedule.window().map(_ -> due);
-        if (turns.wasStarted(client, due) || !window.equals(turns.open(client))) {
+        if (startTimes.wasStarted(client, due)
+                || !window.equals(startTimes.openWindowStart(client))) {
             return;
         }
         Optional<JobRecord> before =
-                lastScheduled(lookup, client).filter(job -> job.state() == JobState.OPEN);
+                lastScheduledBackup(queries, client).filter(job -> job.state() == JobState.OPEN);
         if (window.isEmpty() && before.isPresent()) {
             LOG.warn(
                     "Scheduled backup of {} is skipped: the previous one, job {}, is still running",
@@ -209,40 +222,44 @@ public final class JobScheduler {
                     before.get().id());
             return;
         }
-        waiting.add(
+        dueQueue.add(
                 new DueBackup(
                         client.id(),
                         due,
                         schedule.level(),
-                        BackupStartTimes.turn(schedule, client.id(), client.view().critical(), due),
+                        BackupStartTimes.dueTime(
+                                schedule, client.id(), client.view().critical(), due),
                         window));
     }
 
     /** Queues the newest missed start, or else the backup that a failover has lost. */
-    private void makeUp(StateQueries lookup, BackupStartTimes turns, Client client) {
-        Optional<JobRecord> last = lastScheduled(lookup, client);
-        Optional<Instant> window = turns.open(client);
-        boolean hasWindow = schedule(lookup, client).flatMap(ScheduleResource::window).isPresent();
-        last.filter(job -> isLost(lookup.state(), job))
+    private void enqueueMissed(StateQueries queries, BackupStartTimes startTimes, Client client) {
+        Optional<JobRecord> last = lastScheduledBackup(queries, client);
+        Optional<Instant> window = startTimes.openWindowStart(client);
+        boolean hasWindow =
+                backupScheduleOf(queries, client).flatMap(ScheduleResource::window).isPresent();
+        last.filter(job -> isLost(queries.state(), job))
                 .filter(job ->
                         !hasWindow
-                                || window.filter(opened -> !dueOf(job).isBefore(opened))
+                                || window.filter(opened -> !dueTimeOf(job).isBefore(opened))
                                         .isPresent())
                 // One millisecond later gives a new job id, and the same one on every leader.
                 .ifPresent(job ->
-                        waiting.add(
+                        dueQueue.add(
                                 new DueBackup(
                                         client.id(),
-                                        dueOf(job).plusMillis(1),
+                                        dueTimeOf(job).plusMillis(1),
                                         job.level(),
                                         Instant.EPOCH,
                                         window)));
         if (last.isPresent() || client.id().version() == 7) {
             Instant since =
-                    last.map(JobScheduler::dueOf).orElseGet(() -> BackupStartTimes.added(client));
-            turns.newest(client)
+                    last.map(JobScheduler::dueTimeOf)
+                            .orElseGet(() -> BackupStartTimes.addedAt(client));
+            startTimes
+                    .latestStart(client)
                     .filter(since::isBefore)
-                    .ifPresent(due -> queue(lookup, turns, client, due));
+                    .ifPresent(due -> enqueue(queries, startTimes, client, due));
         }
     }
 
@@ -260,45 +277,48 @@ public final class JobScheduler {
                 && state.backedMicros(job.client()).orElse(0L) <= job.openedMicros();
     }
 
-    private static Optional<JobRecord> lastScheduled(StateQueries lookup, Client client) {
-        return lookup.state().jobsOf(client.id()).stream()
-                .filter(job -> isOfSchedule(job.id(), client.id()))
+    private static Optional<JobRecord> lastScheduledBackup(StateQueries queries, Client client) {
+        return queries.state().jobsOf(client.id()).stream()
+                .filter(job -> isScheduledJob(job.id(), client.id()))
                 .findFirst();
     }
 
-    private static Instant dueOf(JobRecord job) {
+    private static Instant dueTimeOf(JobRecord job) {
         return Instant.ofEpochMilli(Uuid7.epochMillis(job.id()));
     }
 
     /** Returns the backups that are needed now to meet an RPO. They ignore backup windows. */
-    private static List<DueBackup> forRpo(StateQueries lookup, Instant now) {
-        Map<UUID, RpoCompliance> points =
-                RpoCompliance.all(lookup, ChronoUnit.MICROS.between(Instant.EPOCH, now));
-        List<DueBackup> turns = new ArrayList<>();
-        for (Client client : lookup.clients()) {
-            RpoCompliance point = points.get(client.id());
-            if (point != null && !point.busy()) {
-                Instant due = Instant.EPOCH.plus(point.dueMicros(), ChronoUnit.MICROS);
+    private static List<DueBackup> dueForRpo(StateQueries queries, Instant now) {
+        Map<UUID, RpoCompliance> complianceByClient =
+                RpoCompliance.byClient(queries, ChronoUnit.MICROS.between(Instant.EPOCH, now));
+        List<DueBackup> backups = new ArrayList<>();
+        for (Client client : queries.clients()) {
+            RpoCompliance compliance = complianceByClient.get(client.id());
+            if (compliance != null && !compliance.running()) {
+                Instant due = Instant.EPOCH.plus(compliance.dueMicros(), ChronoUnit.MICROS);
                 // Prefer a scheduled backup that is due soon: it may be a full one, and also meets
                 // the RPO.
-                Instant soon = now.plus(point.takes().multipliedBy(5).dividedBy(4)).plusSeconds(60);
-                if (!due.isAfter(now) && due(lookup, client, now, soon).isEmpty()) {
-                    turns.add(
+                Instant soon =
+                        now.plus(compliance.backupDuration().multipliedBy(5).dividedBy(4))
+                                .plusSeconds(60);
+                if (!due.isAfter(now) && firstStart(queries, client, now, soon).isEmpty()) {
+                    backups.add(
                             new DueBackup(client.id(), due, "incremental", due, Optional.empty()));
                 }
             }
         }
-        return turns;
+        return backups;
     }
 
     /** Returns a schedule's last start in {@code (since, now]}. */
-    public static Optional<Instant> newest(ScheduleResource schedule, Instant since, Instant now) {
-        for (Duration back : BACK) {
+    public static Optional<Instant> latestStart(
+            ScheduleResource schedule, Instant since, Instant now) {
+        for (Duration back : LOOKBACK_SPANS) {
             Instant from = now.minus(back).isAfter(since) ? now.minus(back) : since;
             Optional<Instant> newest = Optional.empty();
-            for (Optional<Instant> next = due(schedule, from, now);
+            for (Optional<Instant> next = firstStart(schedule, from, now);
                     next.isPresent();
-                    next = due(schedule, next.get(), now)) {
+                    next = firstStart(schedule, next.get(), now)) {
                 newest = next;
             }
             if (newest.isPresent()) {
@@ -308,13 +328,14 @@ public final class JobScheduler {
         return Optional.empty();
     }
 
-    private static Optional<Instant> due(
-            StateQueries lookup, Client client, Instant since, Instant now) {
-        return schedule(lookup, client).flatMap(s -> due(s, since, now));
+    private static Optional<Instant> firstStart(
+            StateQueries queries, Client client, Instant since, Instant now) {
+        return backupScheduleOf(queries, client).flatMap(s -> firstStart(s, since, now));
     }
 
     /** Returns a schedule's first start in {@code (since, now]}. */
-    public static Optional<Instant> due(ScheduleResource schedule, Instant since, Instant now) {
+    public static Optional<Instant> firstStart(
+            ScheduleResource schedule, Instant since, Instant now) {
         return Optional.ofNullable(
                         schedule.cron().next(ZonedDateTime.ofInstant(since, schedule.zone())))
                 .map(ZonedDateTime::toInstant)
@@ -322,29 +343,29 @@ public final class JobScheduler {
     }
 
     /** Uses a separate thread, because a rehearsal takes minutes. */
-    private void rehearse(StateQueries lookup, UUID schedule, Instant due) {
+    private void startRehearsal(StateQueries queries, UUID schedule, Instant due) {
         UUID id =
                 Uuid7.of(
                         due.toEpochMilli(),
                         schedule.getMostSignificantBits(),
                         schedule.getLeastSignificantBits());
-        if (lookup.state().resource(id).isPresent()) {
+        if (queries.state().resource(id).isPresent()) {
             return;
         }
         Thread.ofVirtual()
                 .name("rehearsal-" + id)
                 .start(() -> {
                     try {
-                        rehearse.accept(new Requests.Rehearsal(SAMPLES, id));
+                        rehearsalRunner.accept(new Requests.Rehearsal(REHEARSAL_SAMPLES, id));
                     } catch (ApiException e) {
                         LOG.warn("Scheduled rehearsal {} failed: {}", id, e.getMessage());
                     }
                 });
     }
 
-    public static Optional<ScheduleResource> schedule(StateQueries lookup, Client client) {
+    public static Optional<ScheduleResource> backupScheduleOf(StateQueries queries, Client client) {
         try {
-            return lookup.schedule(client).filter(s -> !s.isOfRehearsals());
+            return queries.schedule(client).filter(s -> !s.isOfRehearsals());
         } catch (ApiException e) {
             return Optional.empty();
         }
@@ -356,25 +377,29 @@ public final class JobScheduler {
                 dueMillis, client.getMostSignificantBits(), client.getLeastSignificantBits());
     }
 
-    static boolean isOfSchedule(UUID job, UUID client) {
+    static boolean isScheduledJob(UUID job, UUID client) {
         return job.version() == 7 && job.equals(jobId(client, Uuid7.epochMillis(job)));
     }
 
-    private void fire(StateQueries lookup, DueBackup turn) {
-        UUID job = jobId(turn.client(), turn.due().toEpochMilli());
-        if (lookup.state().job(job).isPresent()) {
+    private void startBackup(StateQueries queries, DueBackup dueBackup) {
+        UUID job = jobId(dueBackup.client(), dueBackup.due().toEpochMilli());
+        if (queries.state().job(job).isPresent()) {
             return;
         }
         try {
-            start.accept(new Requests.Backup(turn.client().toString(), null, turn.level(), job));
+            backupStarter.accept(
+                    new Requests.Backup(
+                            dueBackup.client().toString(), null, dueBackup.level(), job));
         } catch (ApiException e) {
             if (e.kind() == ApiException.Kind.UNAVAILABLE
                     || e.kind() == ApiException.Kind.UNKNOWN) {
-                led = null; // as after an election, the next round finds the clients without a job
+                lastEpoch =
+                        null; // as after an election, the next round finds the clients without a
+                // job
             }
             LOG.warn(
                     "Scheduled backup of {} was not started: {}",
-                    lookup.client(turn.client()).orElseThrow().view().name(),
+                    queries.client(dueBackup.client()).orElseThrow().view().name(),
                     e.getMessage());
         }
     }

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
 /** Limits the number of running jobs. Slots are granted in FIFO order; backups and restores have separate ones. Thread-safe. */
 final class JobSlots {
     /** Applies to backups and restores separately. Bounds the slots held by an agent that never ends its jobs. */
-    static final int PER_CLIENT = 4;
+    static final int MAX_JOBS_PER_CLIENT = 4;
 
     /** Agents of 0.2 cannot wait for upload grants, so each needs one of a storage's few write streams. */
-    static final int OLD_AGENTS = 16;
+    static final int MAX_OLD_AGENT_BACKUPS = 16;
 
     /** Scales with the heap, because each running backup needs a connection, its progress and its log. */
-    static final int OF_LEADER =
+    static final int MAX_BACKUPS_PER_LEADER =
             Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
 
     private record Key<T>(T owner, boolean backup) {}
@@ -36,18 +36,18 @@ final class JobSlots {
             this.size = size;
         }
 
-        synchronized void resize(int next) {
-            reducePermits(Math.max(0, size - next));
-            release(Math.max(0, next - size));
-            size = next;
+        synchronized void resize(int newSize) {
+            reducePermits(Math.max(0, size - newSize));
+            release(Math.max(0, newSize - size));
+            size = newSize;
         }
     }
 
     private final Function<Endpoint, StorageCapacity> capacities;
-    private final Map<Key<UUID>, Places> clients = new ConcurrentHashMap<>();
-    private final Map<Key<Endpoint>, Places> storages = new ConcurrentHashMap<>();
-    private final Places oldAgents = new Places(OLD_AGENTS);
-    private final Places leader = new Places(OF_LEADER);
+    private final Map<Key<UUID>, Places> slotsByClient = new ConcurrentHashMap<>();
+    private final Map<Key<Endpoint>, Places> slotsByStorage = new ConcurrentHashMap<>();
+    private final Places oldAgentSlots = new Places(MAX_OLD_AGENT_BACKUPS);
+    private final Places leaderSlots = new Places(MAX_BACKUPS_PER_LEADER);
 
     JobSlots(Function<Endpoint, StorageCapacity> capacities) {
         this.capacities = capacities;
@@ -55,14 +55,14 @@ final class JobSlots {
 
     /** Applies changed storage capacities wherever jobs are waiting. */
     void refresh() {
-        storages.forEach((key, places) -> {
-            if (places.hasQueuedThreads()) {
-                places.resize(size(key));
+        slotsByStorage.forEach((key, slots) -> {
+            if (slots.hasQueuedThreads()) {
+                slots.resize(capacityOf(key));
             }
         });
     }
 
-    private int size(Key<Endpoint> storage) {
+    private int capacityOf(Key<Endpoint> storage) {
         StorageCapacity capacity = capacities.apply(storage.owner);
         return storage.backup ? capacity.backups() : capacity.restores();
     }
@@ -70,20 +70,20 @@ final class JobSlots {
     /** The slots held by one job. Confined to one thread. */
     final class Claim implements AutoCloseable {
         private final boolean backup;
-        private final Consumer<WaitReason> waits;
+        private final Consumer<WaitReason> onWait;
         private final Deque<Places> held = new ArrayDeque<>();
-        private final Context stopped;
+        private final Context stopContext;
         private @Nullable Thread waiter;
 
         /**
          * @param onWait receives the reason before this claim blocks
          * @param stopContext cancelling it ends the wait, since a job needs no slot in order to end
          */
-        Claim(boolean backup, Consumer<WaitReason> waits, Context stopped) {
+        Claim(boolean backup, Consumer<WaitReason> onWait, Context stopContext) {
             this.backup = backup;
-            this.waits = waits;
-            this.stopped = stopped;
-            stopped.addListener(_ -> wake(), Runnable::run);
+            this.onWait = onWait;
+            this.stopContext = stopContext;
+            stopContext.addListener(_ -> wake(), Runnable::run);
         }
 
         private synchronized void wake() {
@@ -92,52 +92,55 @@ final class JobSlots {
             }
         }
 
-        void ofClient(UUID client) throws InterruptedException {
-            take(
-                    clients.computeIfAbsent(new Key<>(client, backup), _ -> new Places(PER_CLIENT)),
+        void acquireClientSlot(UUID client) throws InterruptedException {
+            acquire(
+                    slotsByClient.computeIfAbsent(
+                            new Key<>(client, backup), _ -> new Places(MAX_JOBS_PER_CLIENT)),
                     WaitReason.CLIENT);
         }
 
-        void atStorage(Endpoint storage, boolean oldAgent) throws InterruptedException {
+        void acquireStorageSlots(Endpoint storage, boolean oldAgent) throws InterruptedException {
             if (backup && oldAgent) {
-                take(oldAgents, WaitReason.OLD_AGENT);
+                acquire(oldAgentSlots, WaitReason.OLD_AGENT);
             }
             Key<Endpoint> key = new Key<>(storage, backup);
-            Places places = storages.computeIfAbsent(key, _ -> new Places(0));
-            places.resize(size(key));
-            take(places, backup ? WaitReason.stream(storage) : WaitReason.restore(storage));
+            Places slots = slotsByStorage.computeIfAbsent(key, _ -> new Places(0));
+            slots.resize(capacityOf(key));
+            acquire(
+                    slots,
+                    backup ? WaitReason.storageStream(storage) : WaitReason.restoreSlot(storage));
             if (backup) {
-                take(leader, WaitReason.LEADER);
+                acquire(leaderSlots, WaitReason.LEADER);
             }
         }
 
-        private void take(Places places, WaitReason reason) throws InterruptedException {
+        private void acquire(Places slots, WaitReason reason) throws InterruptedException {
             // Unlike tryAcquire(), the timed form respects fairness.
-            if (places.tryAcquire(0, TimeUnit.SECONDS) || await(places, reason)) {
-                held.push(places);
+            if (slots.tryAcquire(0, TimeUnit.SECONDS) || await(slots, reason)) {
+                held.push(slots);
             }
         }
 
-        private boolean await(Places places, WaitReason reason) throws InterruptedException {
-            waits.accept(reason);
+        private boolean await(Places slots, WaitReason reason) throws InterruptedException {
+            onWait.accept(reason);
             synchronized (this) {
-                if (stopped.isCancelled()) {
+                if (stopContext.isCancelled()) {
                     return false;
                 }
                 waiter = Thread.currentThread();
             }
             try {
-                places.acquire();
+                slots.acquire();
                 return true;
             } catch (InterruptedException e) {
-                if (stopped.isCancelled()) {
+                if (stopContext.isCancelled()) {
                     return false;
                 }
                 throw e;
             } finally {
                 synchronized (this) {
                     waiter = null;
-                    if (stopped.isCancelled()) {
+                    if (stopContext.isCancelled()) {
                         var _ = Thread.interrupted();
                     }
                 }

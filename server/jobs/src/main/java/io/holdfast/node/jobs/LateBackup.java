@@ -26,7 +26,7 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
     public static Stream<LateBackup> all(ClusterState state) {
         return state.reports().isEmpty()
                 ? Stream.empty()
-                : StateQueries.in(state).clients().stream()
+                : StateQueries.of(state).clients().stream()
                         .filter(client -> client.view().drAddress().isPresent())
                         .flatMap(client -> of(state, client.id()).limit(1));
     }
@@ -39,18 +39,20 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
                         job.row().stream()
                                 .map(row ->
                                         new LateBackup(
-                                                row, missed(state, job, BackupFacts.of(row)))))
+                                                row,
+                                                missedSources(state, job, BackupFacts.of(row)))))
                 .filter(late -> !late.sources().isEmpty());
     }
 
-    private static List<String> missed(ClusterState state, JobRecord job, BackupFacts backup) {
+    private static List<String> missedSources(
+            ClusterState state, JobRecord job, BackupFacts backup) {
         if (state.reports().stream()
                 .noneMatch(report -> report.epoch().compareTo(job.epoch()) >= 0)) {
             return List.of();
         }
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
-        return machines.unconfirmed(backup.sources(), machine, Long.MAX_VALUE).stream()
+        return machines.unconfirmedSources(backup.sources(), machine, Long.MAX_VALUE).stream()
                 .filter(source ->
                         machines.lastChange(source, Long.MAX_VALUE)
                                 .map(entry -> entry.knownMicros() < backup.timeMicros())
@@ -62,7 +64,7 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
      * Returns the time of a machine's newest backup of a source that was available at {@code atMicros}; 0 if there was none. A
      * newer backup that is recovered afterwards is late.
      */
-    public static long knownMicros(
+    public static long newestAvailableMicros(
             ClusterState state, UUID client, Site machine, String source, long atMicros) {
         long newest = 0;
         for (JobRecord job : state.jobsOf(client)) {
@@ -94,7 +96,7 @@ public record LateBackup(CatalogRecord row, List<String> sources) {
     }
 
     /** The warning for reports and restores. */
-    public String sentence() {
+    public String warning() {
         return "Backup %s of client %s, of %s, came back after the other machine had entered service without it, so later backups may lack its changes. To get them: holdfast restore %1$s --target FOLDER"
                 .formatted(row.piece(), row.clientName(), Moment.of(row.backupTimeMicros()).iso());
     }

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Puts a machine into service when a job shows that it has a source's current data; see docs/stand-ins.md. Blocks; thread-safe. */
-record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
+record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
     private static final Logger LOG = LoggerFactory.getLogger(MachineConfirmer.class);
 
     /** A write is refused when another job or an operator has confirmed a source at the same moment. */
@@ -37,9 +37,9 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                 backup,
                 backup.openedMicros(),
                 () ->
-                        unconfirmed(backup)
+                        unconfirmedSources(backup)
                                 .filter(
-                                        MachinesInService.of(store.state(), backup.client())
+                                        MachinesInService.of(stateStore.state(), backup.client())
                                                 ::isReplicated));
     }
 
@@ -49,15 +49,18 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
         confirm(
                 backup,
                 backup.openedMicros(),
-                () -> unconfirmed(backup).filter(source -> contested.apply(source).isEmpty()));
+                () ->
+                        unconfirmedSources(backup)
+                                .filter(source -> contested.apply(source).isEmpty()));
     }
 
     /** Maps a source to its parts that were last confirmed on the other machine. Reads the catalogs on first use. */
     private Function<String, List<String>> contestedParts(JobRecord backup) {
         Supplier<ConfirmedBackups> confirmed =
-                Suppliers.memoize(() -> ConfirmedBackups.read(lookup(), peers, backup.client()));
+                Suppliers.memoize(
+                        () -> ConfirmedBackups.read(queries(), rpcClients, backup.client()));
         return source ->
-                confirmed.get().contesting(source, machineOf(backup)).stream()
+                confirmed.get().otherMachineBaselines(source, machineOf(backup)).stream()
                         .map(ConfirmedBackups.Baseline::path)
                         .toList();
     }
@@ -67,21 +70,21 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
     }
 
     /** Confirms the sources that a successful job has shown to be current on its machine. */
-    void confirmBy(JobRecord job, Outcome outcome) throws InterruptedException {
-        if (job.isLiveBackup() && !JobMachine.isOther(job)) {
-            for (JobRecord restore : restoresOfItsServers(job, outcome)) {
-                List<String> servers = InPlaceRestores.confirmedBy(restore).toList();
+    void confirmFromOutcome(JobRecord job, Outcome outcome) throws InterruptedException {
+        if (job.isLiveBackup() && !JobMachine.isOnOtherMachine(job)) {
+            for (JobRecord restore : restoresOfServers(job, outcome)) {
+                List<String> servers = InPlaceRestores.sourcesConfirmedBy(restore).toList();
                 confirm(
                         restore,
                         job.openedMicros(),
-                        () -> unconfirmed(job).filter(servers::contains));
+                        () -> unconfirmedSources(job).filter(servers::contains));
             }
             Function<String, List<String>> contested = contestedParts(job);
             confirm(
                     job,
                     job.openedMicros(),
                     () ->
-                            unconfirmed(job)
+                            unconfirmedSources(job)
                                     .filter(source ->
                                             isUpToDate(contested.apply(source), outcome)));
         } else if (job.isRestore()) {
@@ -95,31 +98,34 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
                     job,
                     after,
                     () ->
-                            InPlaceRestores.confirmedBy(job)
+                            InPlaceRestores.sourcesConfirmedBy(job)
                                     .filter(source -> !WalSource.isBase(source)));
         }
     }
 
     /** The note for a backup that stays unconfirmed. */
-    Optional<String> note(JobRecord backup, CatalogRecord row) {
+    Optional<String> unconfirmedNote(JobRecord backup, CatalogRecord row) {
         String machine = BackupFacts.of(row).machineName();
-        if (JobMachine.isOther(backup)) {
+        if (JobMachine.isOnOtherMachine(backup)) {
             return Optional.of(
                     "This is of the client's other machine ("
                             + machine
                             + "), which is still in service");
         }
-        return Optional.of(MachinesInService.of(store.state(), row.client()).unconfirmed(row))
+        return Optional.of(
+                        MachinesInService.of(stateStore.state(), row.client())
+                                .unconfirmedSources(row))
                 .filter(sources -> !sources.isEmpty())
                 .map(sources ->
                         "Unconfirmed: this machine (%s) is not known to have the current data of %s, so restores of that data skip this backup; see: holdfast status"
                                 .formatted(
                                         machine,
-                                        AgentReportTruncator.line(String.join(", ", sources))));
+                                        AgentReportTruncator.truncateLine(
+                                                String.join(", ", sources))));
     }
 
     /** The restores that have written the folders on which the PostgreSQL servers of a backup run. */
-    private List<JobRecord> restoresOfItsServers(JobRecord backup, Outcome outcome) {
+    private List<JobRecord> restoresOfServers(JobRecord backup, Outcome outcome) {
         return jobsOfEpoch(backup)
                 .filter(job -> job.isRestore() && job.state().isComplete())
                 .filter(restore ->
@@ -128,17 +134,18 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
     }
 
     /** If the catalogs are unavailable, the sources stay unconfirmed and the job continues. */
-    private void confirm(JobRecord job, long fromMicros, Supplier<Stream<String>> proven)
+    private void confirm(JobRecord job, long fromMicros, Supplier<Stream<String>> provenSources)
             throws InterruptedException {
         try {
-            List<String> sources = proven.get().toList();
+            List<String> sources = provenSources.get().toList();
             for (int i = 0; i < MAX_ATTEMPTS && !sources.isEmpty(); i++) {
-                MachinesInService machines = MachinesInService.of(store.state(), job.client());
-                MachinesInService next = confirmed(store.state(), job, sources, fromMicros);
+                MachinesInService machines = MachinesInService.of(stateStore.state(), job.client());
+                MachinesInService next =
+                        withConfirmed(stateStore.state(), job, sources, fromMicros);
                 if (Set.copyOf(next.changes()).equals(Set.copyOf(machines.changes()))) {
                     return;
                 }
-                store.submitWhileLeading(next.toCommand(), UUID.randomUUID());
+                stateStore.submitWhileLeading(next.toCommand(), UUID.randomUUID());
             }
         } catch (ApiException e) {
             LOG.warn("Job {} confirms no source: {}", job.id(), e.getMessage());
@@ -150,42 +157,42 @@ record MachineConfirmer(RaftClusterStateStore store, NodeRpcClients peers) {
      *
      * @param proof the job that established the machine's data
      */
-    static MachinesInService confirmed(
+    static MachinesInService withConfirmed(
             ClusterState state, JobRecord proof, List<String> sources, long fromMicros) {
         Site machine =
-                JobMachine.of(proof, JobPlanner.clientOf(StateQueries.in(state), proof).view());
-        long restored = InPlaceRestores.restoredMicros(state, proof);
+                JobMachine.siteOf(proof, JobPlanner.clientOf(StateQueries.of(state), proof).view());
+        long restored = InPlaceRestores.restorePointMicros(state, proof);
         ToLongBiFunction<Site, String> known =
                 (of, source) ->
-                        LateBackup.knownMicros(
+                        LateBackup.newestAvailableMicros(
                                 state, proof.client(), of, source, proof.openedMicros());
         return MachinesInService.of(state, proof.client())
-                .with(
+                .withMachineInService(
                         sources,
                         machine,
                         fromMicros,
                         source -> Math.max(restored, known.applyAsLong(machine.peer(), source)))
-                .with(
-                        InPlaceRestores.leftOutdatedBy(proof),
+                .withMachineInService(
+                        InPlaceRestores.foldersLeftOutdatedBy(proof),
                         machine.peer(),
                         fromMicros + 1,
                         folder -> known.applyAsLong(machine, folder));
     }
 
     private Stream<JobRecord> jobsOfEpoch(JobRecord job) {
-        return store.state().jobsOf(job.client()).stream()
+        return stateStore.state().jobsOf(job.client()).stream()
                 .filter(other -> other.epoch().equals(job.epoch()));
     }
 
-    private Stream<String> unconfirmed(JobRecord backup) {
-        return JobMachine.unconfirmed(lookup(), backup).stream();
+    private Stream<String> unconfirmedSources(JobRecord backup) {
+        return JobMachine.unconfirmedSources(queries(), backup).stream();
     }
 
     private Site machineOf(JobRecord job) {
-        return JobMachine.of(job, JobPlanner.clientOf(lookup(), job).view());
+        return JobMachine.siteOf(job, JobPlanner.clientOf(queries(), job).view());
     }
 
-    private StateQueries lookup() {
-        return StateQueries.in(store.state());
+    private StateQueries queries() {
+        return StateQueries.of(stateStore.state());
     }
 }

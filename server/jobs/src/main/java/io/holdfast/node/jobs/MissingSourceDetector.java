@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * @param previousCount the source's files or bytes in the last backup that had all of it; 0 if unknown
  * @param currentCount its files or bytes in this backup
  */
-record MissingSourceDetector(String source, Kind how, long before, long now) {
+record MissingSourceDetector(String source, Kind kind, long previousCount, long currentCount) {
     /** The way in which data is missing. */
     enum Kind {
         /** The source does not exist, or is a symlink. */
@@ -47,92 +47,96 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /** An optional catalog field: the file count of each source, one per line, in source order. */
-    private static final String SOURCE_FILES = "sourceFiles";
+    private static final String SOURCE_FILES_KEY = "sourceFiles";
 
     /** An optional catalog field: the actual and expected mount points, one per line. */
-    private static final String MOUNTED = "mounted";
+    private static final String MOUNTED_KEY = "mounted";
 
     /** All keys that {@link #catalogFields} may return. */
-    static final List<String> FIELDS = List.of(SOURCE_FILES, MOUNTED, JobRecord.LACKS);
+    static final List<String> FIELD_KEYS = List.of(SOURCE_FILES_KEY, MOUNTED_KEY, JobRecord.LACKS);
 
     /** Limited because the cluster state stores the mount points with every backup. */
-    private static final int LONGEST_MOUNTED = 4_000;
+    private static final int MAX_MOUNTED_CHARS = 4_000;
 
-    private static final int MOST_HALF_RESTORED = 5;
+    private static final int MAX_HALF_RESTORED_PATHS = 5;
 
     /** The count that an agent reports for a source that exists but is empty. */
-    private static final long EMPTY = -2;
+    private static final long EMPTY_SOURCE = -2;
 
     /** Sources with fewer files fluctuate too much to be checked for shrinkage. */
-    private static final long FEWEST = 10;
+    private static final long MIN_FILES = 10;
 
     /** Smaller sources are not checked by size, because deleting one large file could remove most of their bytes. */
-    private static final long LARGE = 1L << 30;
+    private static final long MIN_SOURCE_BYTES = 1L << 30;
 
     /** Smaller dumps are mostly boilerplate, so their size says little. */
-    private static final long SMALLEST_DUMP = 100_000;
+    private static final long MIN_DUMP_BYTES = 100_000;
 
     /** Returns the missing or shrunken sources and the missing disks of a completed backup. */
-    static List<MissingSourceDetector> of(ClusterState state, JobRecord job, Outcome outcome) {
-        List<String> sources = counted(job, outcome.getSourceFilesCount());
-        boolean byHand = isMeasure(job);
-        List<MissingSourceDetector> found = new ArrayList<>();
+    static List<MissingSourceDetector> detect(ClusterState state, JobRecord job, Outcome outcome) {
+        List<String> sources = countedSources(job, outcome.getSourceFilesCount());
+        boolean resetsBaseline = resetsBaseline(job);
+        List<MissingSourceDetector> findings = new ArrayList<>();
         if (sources.isEmpty()) {
-            if (!byHand) {
-                ofOne(state, job, outcome).ifPresent(found::add);
+            if (!resetsBaseline) {
+                checkTotals(state, job, outcome).ifPresent(findings::add);
             }
         } else if (outcome.getSourceFilesCount() == sources.size()) {
             for (int i = 0; i < sources.size(); i++) {
-                ofMany(state, job, sources.get(i), outcome.getSourceFiles(i), byHand)
-                        .ifPresent(found::add);
+                checkSource(state, job, sources.get(i), outcome.getSourceFiles(i), resetsBaseline)
+                        .ifPresent(findings::add);
             }
         }
-        mounted(state, job).stream()
+        expectedMountPoints(state, job).stream()
                 .filter(outcome.getUnmountedList()::contains)
-                .filter(path -> found.stream().noneMatch(s -> s.source().equals(path)))
-                .forEach(path -> found.add(new MissingSourceDetector(path, Kind.UNMOUNTED, 0, 0)));
-        if (!byHand) {
+                .filter(path -> findings.stream().noneMatch(s -> s.source().equals(path)))
+                .forEach(path ->
+                        findings.add(new MissingSourceDetector(path, Kind.UNMOUNTED, 0, 0)));
+        if (!resetsBaseline) {
             List<String> all = sources(job);
             outcome.getHalfRestoredList().stream()
-                    .filter(path -> isIn(path, all) && path.lines().count() == 1)
-                    .limit(MOST_HALF_RESTORED)
+                    .filter(path -> isInAny(path, all) && path.lines().count() == 1)
+                    .limit(MAX_HALF_RESTORED_PATHS)
                     .forEach(path ->
-                            found.add(new MissingSourceDetector(path, Kind.HALF_RESTORED, 0, 0)));
+                            findings.add(
+                                    new MissingSourceDetector(path, Kind.HALF_RESTORED, 0, 0)));
         }
-        return found;
+        return findings;
     }
 
     /** Returns the sources to which an agent's counts refer: the listed sources, or a single named source. */
-    private static List<String> counted(JobRecord job, long numbers) {
-        return numbers == 1 && Source.of(input(job)).isPresent()
+    private static List<String> countedSources(JobRecord job, long numberOfCounts) {
+        return numberOfCounts == 1 && Source.of(input(job)).isPresent()
                 ? sources(job)
-                : JobPlanner.parts(input(job));
+                : JobPlanner.listedSources(input(job));
     }
 
     /** Whether the job is a manual full backup, which accepts all changes. A data owner's backup never does. */
-    private static boolean isMeasure(JobRecord job) {
+    private static boolean resetsBaseline(JobRecord job) {
         return job.level().equals("full")
-                && !JobScheduler.isOfSchedule(job.id(), job.client())
-                && !ClientOwnership.haveAsked(job);
+                && !JobScheduler.isScheduledJob(job.id(), job.client())
+                && !ClientOwnership.isOwnerJob(job);
     }
 
-    private static Optional<MissingSourceDetector> ofOne(
+    private static Optional<MissingSourceDetector> checkTotals(
             ClusterState state, JobRecord job, Outcome outcome) {
         String source = Source.place(input(job));
-        return before(state, job.client())
-                .filter(j -> files(j, source).isPresent())
+        return earlierBackups(state, job.client())
+                .filter(j -> fileCount(j, source).isPresent())
                 .findFirst()
                 .flatMap(j -> {
-                    long files = files(j, source).orElseThrow();
+                    long files = fileCount(j, source).orElseThrow();
                     long bytes =
-                            JobPlanner.parts(input(j)).isEmpty() ? j.totals().sourceBytes() : 0;
+                            JobPlanner.listedSources(input(j)).isEmpty()
+                                    ? j.totals().sourceBytes()
+                                    : 0;
                     if (hasShrunk(state, job, files, outcome.getFilesTotal())
                             || outcome.getFilesTotal() == 0 && files > 0) {
                         return Optional.of(
                                 new MissingSourceDetector(
                                         source, Kind.FILES, files, outcome.getFilesTotal()));
                     }
-                    return bytes >= LARGE && outcome.getSourceBytes() < bytes / 10
+                    return bytes >= MIN_SOURCE_BYTES && outcome.getSourceBytes() < bytes / 10
                             ? Optional.of(
                                     new MissingSourceDetector(
                                             source, Kind.BYTES, bytes, outcome.getSourceBytes()))
@@ -141,63 +145,74 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */
-    private static Optional<MissingSourceDetector> ofMany(
-            ClusterState state, JobRecord job, String source, long told, boolean byHand) {
+    private static Optional<MissingSourceDetector> checkSource(
+            ClusterState state,
+            JobRecord job,
+            String source,
+            long reportedCount,
+            boolean resetsBaseline) {
         long had =
-                before(state, job.client())
-                        .flatMap(j -> files(j, source).stream())
+                earlierBackups(state, job.client())
+                        .flatMap(j -> fileCount(j, source).stream())
                         .findFirst()
                         .orElse(0L);
-        if (told < 0 && told != EMPTY) {
+        if (reportedCount < 0 && reportedCount != EMPTY_SOURCE) {
             return Optional.of(new MissingSourceDetector(source, Kind.GONE, had, 0));
         }
         if (Source.isNamed(source)) {
-            return !byHand && had >= SMALLEST_DUMP && hasShrunk(state, job, had, told)
-                    ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, had, told))
+            return !resetsBaseline
+                            && had >= MIN_DUMP_BYTES
+                            && hasShrunk(state, job, had, reportedCount)
+                    ? Optional.of(new MissingSourceDetector(source, Kind.BYTES, had, reportedCount))
                     : Optional.empty();
         }
-        return !byHand && (told == EMPTY && had > 0 || hasShrunk(state, job, had, told))
-                ? Optional.of(new MissingSourceDetector(source, Kind.FILES, had, Math.max(0, told)))
+        return !resetsBaseline
+                        && (reportedCount == EMPTY_SOURCE && had > 0
+                                || hasShrunk(state, job, had, reportedCount))
+                ? Optional.of(
+                        new MissingSourceDetector(
+                                source, Kind.FILES, had, Math.max(0, reportedCount)))
                 : Optional.empty();
     }
 
-    private static boolean hasShrunk(ClusterState state, JobRecord job, long before, long files) {
-        StateQueries record = StateQueries.in(state);
+    private static boolean hasShrunk(
+            ClusterState state, JobRecord job, long previousCount, long files) {
+        StateQueries queries = StateQueries.of(state);
         int percent =
-                record.client(job.client())
-                        .map(client -> record.policy(client).maxShrink())
+                queries.client(job.client())
+                        .map(client -> queries.policy(client).maxShrink())
                         .orElse(PolicyResource.USUAL_SHRINK);
-        return before >= FEWEST && files < before * (100 - percent) / 100;
+        return previousCount >= MIN_FILES && files < previousCount * (100 - percent) / 100;
     }
 
-    boolean isToldByAgent() {
-        return how != Kind.FILES && how != Kind.BYTES;
+    boolean isReportedByAgent() {
+        return kind != Kind.FILES && kind != Kind.BYTES;
     }
 
     /** Returns the mount points that a backup's sources had when they were last backed up. */
-    static List<String> mounted(ClusterState state, JobRecord job) {
-        if (isMeasure(job)) {
+    static List<String> expectedMountPoints(ClusterState state, JobRecord job) {
+        if (resetsBaseline(job)) {
             return List.of();
         }
         List<String> sources = sources(job);
-        return before(state, job.client())
+        return earlierBackups(state, job.client())
                 .filter(j -> !j.id().equals(job.id()))
-                .filter(j -> sources.stream().allMatch(source -> isIn(source, sources(j))))
+                .filter(j -> sources.stream().allMatch(source -> isInAny(source, sources(j))))
                 .findFirst()
                 .flatMap(JobRecord::row)
-                .map(row -> row.optional().getOrDefault(MOUNTED, ""))
+                .map(row -> row.optional().getOrDefault(MOUNTED_KEY, ""))
                 .stream()
                 .flatMap(String::lines)
-                .filter(path -> isIn(path, sources))
+                .filter(path -> isInAny(path, sources))
                 .toList();
     }
 
-    private static boolean isIn(String path, List<String> folders) {
+    private static boolean isInAny(String path, List<String> folders) {
         return folders.stream().anyMatch(folder -> ClientResource.isIn(path, folder));
     }
 
     static List<String> sources(JobRecord job) {
-        List<String> parts = JobPlanner.parts(input(job));
+        List<String> parts = JobPlanner.listedSources(input(job));
         return parts.isEmpty() ? List.of(Source.place(input(job))) : parts;
     }
 
@@ -206,15 +221,15 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
-    private static Optional<Long> files(JobRecord job, String source) {
+    private static Optional<Long> fileCount(JobRecord job, String source) {
         Map<String, String> optional = job.row().map(CatalogRecord::optional).orElseThrow();
         if (optional.getOrDefault(JobRecord.LACKS, "")
                 .lines()
                 .anyMatch(lost -> ClientResource.isIn(lost, source))) {
             return Optional.empty();
         }
-        List<String> files = optional.getOrDefault(SOURCE_FILES, "").lines().toList();
-        List<String> sources = counted(job, files.size());
+        List<String> files = optional.getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
+        List<String> sources = countedSources(job, files.size());
         if (sources.isEmpty()) {
             return Source.place(input(job)).equals(source)
                     ? Optional.of(job.totals().files())
@@ -236,30 +251,31 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                         .indexOf(source);
         return at >= 0
                 && row.optional()
-                        .getOrDefault(SOURCE_FILES, "")
+                        .getOrDefault(SOURCE_FILES_KEY, "")
                         .lines()
                         .skip(at)
                         .limit(1)
                         .anyMatch("-1"::equals);
     }
 
-    static Map<String, String> fields(List<MissingSourceDetector> found, Outcome outcome) {
+    static Map<String, String> catalogFields(
+            List<MissingSourceDetector> findings, Outcome outcome) {
         Map<String, String> fields = new java.util.TreeMap<>();
         if (outcome.getSourceFilesCount() > 0) {
             fields.put(
-                    SOURCE_FILES,
+                    SOURCE_FILES_KEY,
                     outcome.getSourceFilesList().stream()
                             .map(String::valueOf)
                             .collect(Collectors.joining("\n")));
         }
-        String mounted = mounted(found, outcome.getMountedList());
+        String mounted = formatMountPoints(findings, outcome.getMountedList());
         if (!mounted.isEmpty()) {
-            fields.put(MOUNTED, mounted);
+            fields.put(MOUNTED_KEY, mounted);
         }
-        if (!found.isEmpty()) {
+        if (!findings.isEmpty()) {
             fields.put(
                     JobRecord.LACKS,
-                    found.stream()
+                    findings.stream()
                             .map(MissingSourceDetector::source)
                             .collect(Collectors.joining("\n")));
         }
@@ -270,17 +286,18 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
      * Lists the missing mount points, which stay expected until the change is accepted, then the reported ones. The agent's
      * list is untrusted, so only the shortest paths that fit are kept.
      */
-    private static String mounted(List<MissingSourceDetector> found, List<String> told) {
+    private static String formatMountPoints(
+            List<MissingSourceDetector> findings, List<String> reported) {
         StringBuilder lines = new StringBuilder();
         Stream.concat(
-                        found.stream()
-                                .filter(s -> s.how() == Kind.UNMOUNTED)
+                        findings.stream()
+                                .filter(s -> s.kind() == Kind.UNMOUNTED)
                                 .map(MissingSourceDetector::source),
-                        told.stream()
+                        reported.stream()
                                 .filter(path -> path.lines().count() == 1)
                                 .sorted(Comparator.comparingInt(String::length)))
                 .distinct()
-                .filter(path -> lines.length() + path.length() < LONGEST_MOUNTED)
+                .filter(path -> lines.length() + path.length() < MAX_MOUNTED_CHARS)
                 .forEach(path -> lines.append(lines.isEmpty() ? "" : "\n").append(path));
         return lines.toString();
     }
@@ -290,18 +307,18 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
      *
      * @param wanted paths below the piece's root; empty for all
      */
-    static List<String> lacking(CatalogRecord row, List<String> wanted) {
+    static List<String> missingSources(CatalogRecord row, List<String> wanted) {
         String root = row.root().endsWith("/") ? row.root() : row.root() + "/";
         return wanted.isEmpty()
                 ? row.optional().getOrDefault(JobRecord.LACKS, "").lines().toList()
                 : wanted.stream()
-                        .flatMap(path -> lacking(row, root + path).stream())
+                        .flatMap(path -> missingSources(row, root + path).stream())
                         .distinct()
                         .toList();
     }
 
     /** Returns the missing or incomplete sources that overlap a path on the client. */
-    private static List<String> lacking(CatalogRecord row, String path) {
+    private static List<String> missingSources(CatalogRecord row, String path) {
         return row.optional()
                 .getOrDefault(JobRecord.LACKS, "")
                 .lines()
@@ -310,15 +327,15 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
     }
 
     /** Returns the warning for a restore whose backup lacks sources, naming a backup that has each. */
-    static String restored(ClusterState state, JobRecord restore, List<String> without) {
+    static String restoreWarning(ClusterState state, JobRecord restore, List<String> missing) {
         Optional<JobRecord> backup =
                 JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
-        return without.stream()
+        return missing.stream()
                 .map(source ->
                         "The backup lacks "
-                                + quoted(AgentReportTruncator.line(source))
+                                + shellQuote(AgentReportTruncator.truncateLine(source))
                                 + ", or most of it; "
-                                + backup.flatMap(b -> whole(state, b.client(), source))
+                                + backup.flatMap(b -> newestBackupWith(state, b.client(), source))
                                         .map(j ->
                                                 "it is in backup "
                                                         + JobPlanner.pieceOf(j.job()).orElseThrow()
@@ -334,31 +351,34 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 .findFirst();
     }
 
-    private static Optional<JobRecord> whole(ClusterState state, UUID client, String source) {
-        return before(state, client)
-                .filter(j -> !j.isExpired() && isIn(source, sources(j)))
-                .filter(j -> lacking(j.row().orElseThrow(), Source.path(source)).isEmpty())
+    private static Optional<JobRecord> newestBackupWith(
+            ClusterState state, UUID client, String source) {
+        return earlierBackups(state, client)
+                .filter(j -> !j.isExpired() && isInAny(source, sources(j)))
+                .filter(j -> missingSources(j.row().orElseThrow(), Source.path(source)).isEmpty())
                 .findFirst();
     }
 
     /** The complete backups of a client that are confirmed for some source, newest first. */
-    private static Stream<JobRecord> before(ClusterState state, UUID client) {
+    private static Stream<JobRecord> earlierBackups(ClusterState state, UUID client) {
         MachinesInService machines = MachinesInService.of(state, client);
         return state.jobsOf(client).stream()
                 .filter(j -> j.row().isPresent() && j.isLiveBackup() && j.state().isComplete())
-                .filter(j -> !machines.unconfirmed(j.row().orElseThrow()).containsAll(sources(j)));
+                .filter(j ->
+                        !machines.unconfirmedSources(j.row().orElseThrow())
+                                .containsAll(sources(j)));
     }
 
-    String message(JobRecord job, ClientResource client) {
+    String warningMessage(JobRecord job, ClientResource client) {
         String location = Source.place(input(job));
-        String again =
+        String acceptCommand =
                 "holdfast backup "
                         + client.name()
                         + (location.equals(client.sourcePath())
                                 ? ""
-                                : " --source " + quoted(location))
+                                : " --source " + shellQuote(location))
                         + " --full";
-        return switch (how) {
+        return switch (kind) {
             case GONE -> {
                 if (Source.isNamed(source)) {
                     yield "Source "
@@ -369,7 +389,7 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
                 String others =
                         client.sources().stream()
                                 .filter(s -> !s.equals(source))
-                                .map(s -> " --source " + quoted(s))
+                                .map(s -> " --source " + shellQuote(s))
                                 .collect(Collectors.joining());
                 yield "Source "
                         + source
@@ -381,33 +401,44 @@ record MissingSourceDetector(String source, Kind how, long before, long now) {
             }
             case UNMOUNTED ->
                     "A disk was mounted at "
-                            + quoted(AgentReportTruncator.line(source))
+                            + shellQuote(AgentReportTruncator.truncateLine(source))
                             + " at the last good backup, and none is now: its files are not in this backup."
                             + " Earlier good backups are kept. Mount it; if this is intended, accept it with: "
-                            + again;
+                            + acceptCommand;
             case HALF_RESTORED ->
                     "A restore into "
-                            + quoted(AgentReportTruncator.line(source))
+                            + shellQuote(AgentReportTruncator.truncateLine(source))
                             + " was interrupted, or still running: this backup has what it had"
                             + " written so far. Earlier good backups are kept. Repeat the restore,"
                             + " or remove what it left there, whose names begin with .holdfast-";
-            case FILES -> few(now + " files", Long.toString(before), location, again);
-            case BYTES -> few(Sizes.of(now), Sizes.of(before), location, again);
+            case FILES ->
+                    shrinkMessage(
+                            currentCount + " files",
+                            Long.toString(previousCount),
+                            location,
+                            acceptCommand);
+            case BYTES ->
+                    shrinkMessage(
+                            Sizes.of(currentCount),
+                            Sizes.of(previousCount),
+                            location,
+                            acceptCommand);
         };
     }
 
-    private String few(String are, String were, String location, String again) {
+    private String shrinkMessage(
+            String current, String previous, String location, String acceptCommand) {
         return "Only "
-                + are
+                + current
                 + (source.equals(location) ? "" : " in " + source)
                 + " where the last good backup had "
-                + were
+                + previous
                 + (Source.isNamed(source) ? ": has it lost data?" : ": is a disk not mounted?")
                 + " Earlier good backups are kept. If this is intended, accept it with: "
-                + again;
+                + acceptCommand;
     }
 
-    static String quoted(String word) {
+    static String shellQuote(String word) {
         return word.matches("[A-Za-z0-9/.:_-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

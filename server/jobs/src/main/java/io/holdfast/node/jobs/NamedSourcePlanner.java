@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class NamedSourcePlanner {
 
     /** The method that also restores one disk of a guest. */
-    private static final String DISK = SourceKind.DISK.method();
+    private static final String DISK_METHOD = SourceKind.DISK.method();
 
     private static final Pattern DEVICE_OR_IMAGE =
             Pattern.compile("/dev/(?!shm\\b).+|/.*\\.(?i:img|raw|qcow2?|iso|vmdk|vdi|vhdx?)");
@@ -37,14 +37,14 @@ public final class NamedSourcePlanner {
     private NamedSourcePlanner() {}
 
     /** Builds the output identifier of a restore into a folder or a named source. */
-    static Identifier output(Endpoint agent, String target, List<Param> how) {
+    static Identifier restoreOutput(Endpoint agent, String target, List<Param> params) {
         if (Source.isNamed(target)) {
             ClientResource.requireNamed(target, true);
             Source named = Source.parse(target);
-            List<Param> all = Stream.concat(named.params().stream(), how.stream()).toList();
+            List<Param> all = Stream.concat(named.params().stream(), params.stream()).toList();
             return new Source(named.method(), named.what(), all).identifier(agent, "WRITE");
         }
-        return new Identifier(agent, "WRITE", how, target);
+        return new Identifier(agent, "WRITE", params, target);
     }
 
     /**
@@ -54,20 +54,22 @@ public final class NamedSourcePlanner {
      * @param chosen empty for everything
      * @throws ApiException if dumps would have to be restored in place
      */
-    static List<String> wanted(
+    static List<String> pathsToRestore(
             CatalogRecord row, String target, @Nullable String from, List<String> chosen) {
-        sourceAt(row, path(row, from))
+        sourceAt(row, restoreRoot(row, from))
                 .map(Source::parse)
-                .ifPresent(source -> requireFolderIsMeant(source, target));
-        Optional<String> named = namedIn(row).findFirst();
+                .ifPresent(source -> requireUnambiguousFolder(source, target));
+        Optional<String> named = namedSources(row).findFirst();
         boolean inPlace =
                 target.equals("/") && row.root().equals("/") && (from == null || from.isEmpty());
         if (named.isEmpty() || !inPlace && !Source.isInFolder(target)) {
             return chosen;
         }
-        List<String> files = pathsIn(row);
+        List<String> files = fileSources(row);
         if (inPlace && chosen.isEmpty() && !files.isEmpty()) {
-            return files.contains("") ? List.of() : files; // the root cannot be selected without the dumps
+            return files.contains("")
+                    ? List.of()
+                    : files; // the root cannot be selected without the dumps
         }
         if (inPlace
                 && !chosen.isEmpty()
@@ -78,12 +80,12 @@ public final class NamedSourcePlanner {
                 ApiException.Kind.USAGE,
                 named.get() + " has no original location among the client's files",
                 "Restore its files to a new folder. Or restore it with its own method: "
-                        + command(row, named.get()));
+                        + restoreCommand(row, named.get()));
     }
 
     /** Refuses to restore a disk's files into a folder that has the name of a device or image. */
-    private static void requireFolderIsMeant(Source source, String target) {
-        if (readsDumpsOf(DISK, source.method())
+    private static void requireUnambiguousFolder(Source source, String target) {
+        if (readsDumpsOf(DISK_METHOD, source.method())
                 && (target.equals(source.what()) || DEVICE_OR_IMAGE.matcher(target).matches())
                 && !target.endsWith("/")) {
             throw new ApiException(
@@ -96,7 +98,7 @@ public final class NamedSourcePlanner {
     }
 
     /** Returns a backup's file sources, relative to {@code /}. */
-    private static List<String> pathsIn(CatalogRecord row) {
+    private static List<String> fileSources(CatalogRecord row) {
         return row.optional()
                 .getOrDefault(CatalogRecord.SOURCES, "")
                 .lines()
@@ -106,38 +108,39 @@ public final class NamedSourcePlanner {
                 .toList();
     }
 
-    private static Stream<String> namedIn(CatalogRecord row) {
+    private static Stream<String> namedSources(CatalogRecord row) {
         return row.optional()
                 .getOrDefault(CatalogRecord.SOURCES, row.dataPiece())
                 .lines()
                 .filter(Source::isNamed);
     }
 
-    private static String command(CatalogRecord row, String source) {
-        return "holdfast restore " + MissingSourceDetector.quoted(row.piece() + ":" + source);
+    private static String restoreCommand(CatalogRecord row, String source) {
+        return "holdfast restore " + MissingSourceDetector.shellQuote(row.piece() + ":" + source);
     }
 
-    private static String path(CatalogRecord row, @Nullable String from) {
+    private static String restoreRoot(CatalogRecord row, @Nullable String from) {
         return from == null || from.isEmpty() ? row.root() : "/" + from;
     }
 
     private static Optional<String> sourceAt(CatalogRecord row, String path) {
-        return namedIn(row).filter(source -> Source.path(source).equals(path)).findFirst();
+        return namedSources(row).filter(source -> Source.path(source).equals(path)).findFirst();
     }
 
     /**
      * Whether a restore moves a dump to another machine: between a client and its stand-in, or to another server of the same
      * agent. An attacker who controls one must not gain the other through the dump.
      */
-    static boolean isFromElsewhere(CatalogRecord row, JobRecord restore, ClientResource target) {
+    static boolean isCrossMachineRestore(
+            CatalogRecord row, JobRecord restore, ClientResource target) {
         Identifier output = restore.job().pairs().getFirst().output();
         Optional<Identifier> dumped =
-                sourceAt(row, path(row, output.param("from").orElse(null)))
+                sourceAt(row, restoreRoot(row, output.param("from").orElse(null)))
                         .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
-        Site machine = JobMachine.of(restore, target);
+        Site machine = JobMachine.siteOf(restore, target);
         return !isMadeAt(row, machine)
                 || dumped.filter(input ->
-                                !server(input).equals(server(output))
+                                !serverKey(input).equals(serverKey(output))
                                         || isOtherMethod(input, output))
                         .isPresent();
     }
@@ -152,10 +155,10 @@ public final class NamedSourcePlanner {
         return Source.of(output)
                 .filter(to ->
                         !to.isTree()
-                                && !to.method().equals(DISK)
+                                && !to.method().equals(DISK_METHOD)
                                 && !to.method()
                                         .equals(
-                                                restoredBy(
+                                                restoreMethodFor(
                                                         Source.of(input).orElseThrow().method())))
                 .isPresent();
     }
@@ -164,24 +167,26 @@ public final class NamedSourcePlanner {
      * Returns the client's own databases on the target server; empty for a restore to another client. Taken from the cluster
      * state, because the piece may be malicious.
      */
-    static List<String> ownAtTarget(StateQueries lookup, CatalogRecord row, JobRecord restore) {
+    static List<String> ownDatabasesAtTarget(
+            StateQueries queries, CatalogRecord row, JobRecord restore) {
         Identifier output = restore.job().pairs().getFirst().output();
         Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
         if (target.isEmpty() || !restore.client().equals(row.client())) {
             return List.of();
         }
-        return lookup.client(row.client()).stream()
+        return queries.client(row.client()).stream()
                 .flatMap(client -> client.view().sources().stream())
                 .filter(Source::isNamed)
                 .map(Source::parse)
                 .filter(source -> target.get().method().equals(source.method()))
                 .filter(source ->
-                        server(source.identifier(output.endpoint(), "READ")).equals(server(output)))
+                        serverKey(source.identifier(output.endpoint(), "READ"))
+                                .equals(serverKey(output)))
                 .map(Source::what)
                 .toList();
     }
 
-    private static String restoredBy(String method) {
+    private static String restoreMethodFor(String method) {
         return SourceKind.targetsOf(method).getFirst();
     }
 
@@ -189,7 +194,7 @@ public final class NamedSourcePlanner {
         return SourceKind.targetsOf(other).contains(method);
     }
 
-    static List<String> server(Identifier identifier) {
+    static List<String> serverKey(Identifier identifier) {
         return List.of(
                 identifier.param("IP").orElse(""), identifier.param("server").orElse("main"));
     }
@@ -197,7 +202,7 @@ public final class NamedSourcePlanner {
     /** Refuses a target whose method cannot read the dump, and a restore of part of a dump. */
     static void requireRestorable(
             CatalogRecord row, @Nullable String from, List<String> include, Source target) {
-        String path = path(row, from);
+        String path = restoreRoot(row, from);
         Optional<String> source = sourceAt(row, path);
         String method = source.map(Source::parse).map(Source::method).orElse(Source.FILES);
         if (!readsDumpsOf(target.method(), method)) {
@@ -207,10 +212,10 @@ public final class NamedSourcePlanner {
                             .formatted(source.orElse(path), row.piece(), target),
                     source.map(_ ->
                                     "Name a target that begins with "
-                                            + restoredBy(method)
+                                            + restoreMethodFor(method)
                                             + "://, or a folder for its files")
                             .or(() ->
-                                    namedIn(row)
+                                    namedSources(row)
                                             .filter(one ->
                                                     Source.parse(one)
                                                             .method()
@@ -218,9 +223,9 @@ public final class NamedSourcePlanner {
                                             .findFirst()
                                             .map(one ->
                                                     "Name one of its sources, as in: "
-                                                            + command(row, one)
+                                                            + restoreCommand(row, one)
                                                             + " --target "
-                                                            + MissingSourceDetector.quoted(
+                                                            + MissingSourceDetector.shellQuote(
                                                                     target.toString())))
                             .orElse("Name a folder as the target"));
         }
@@ -233,7 +238,7 @@ public final class NamedSourcePlanner {
     }
 
     /** Returns {@code METHOD/LEVEL}, with {@code mixed} for several methods. Dumps always count as full. */
-    static String type(Identifier input, String level) {
+    static String catalogType(Identifier input, String level) {
         List<Source> named = Source.allOf(input);
         if (named.stream().allMatch(Source::isTree)) {
             return Source.FILES + "/" + level;
@@ -247,21 +252,21 @@ public final class NamedSourcePlanner {
     }
 
     /** Returns the file paths that a backup is limited to; empty if it reads its whole location. */
-    static List<String> paths(Identifier input) {
+    static List<String> filePaths(Identifier input) {
         return Source.several(input).stream()
                 .filter(source -> !Source.isNamed(source) && !source.equals("/"))
                 .toList();
     }
 
     /** Returns the named sources listed in an input, with their addresses resolved. */
-    static List<NamedSource> ordered(StateQueries lookup, Identifier input) {
+    static List<NamedSource> resolveNamedSources(StateQueries queries, Identifier input) {
         return Source.several(input).stream()
                 .filter(Source::isNamed)
                 .map(source ->
                         NamedSource.newBuilder()
                                 .setSource(source)
                                 .setInput(
-                                        lookup.physical(
+                                        queries.toPhysical(
                                                         Source.input(
                                                                 input.endpoint(),
                                                                 source,
@@ -275,15 +280,16 @@ public final class NamedSourcePlanner {
      * Returns the newest pieces that hold a backup's named sources, so that a method can continue where its logs ended.
      * Excludes pieces from before a revocation or from the other machine, or a malicious dump could live on in a trusted piece.
      */
-    static ByteString before(ClusterState state, JobRecord backup, CatalogRecord planned) {
+    static ByteString previousPieces(ClusterState state, JobRecord backup, CatalogRecord planned) {
         return WireCodec.bytes(
-                earlier(state, backup, planned).stream()
+                previousBackups(state, backup, planned).stream()
                         .map(job -> job.pieceHeader().orElseThrow())
                         .toList());
     }
 
     /** Returns the jobs of {@link #previousPieces}. A WAL backup also builds on its server's base backup. */
-    static List<JobRecord> earlier(ClusterState state, JobRecord backup, CatalogRecord planned) {
+    static List<JobRecord> previousBackups(
+            ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
         return Source.allOf(backup.job().pairs().getFirst().input()).stream()
@@ -293,43 +299,44 @@ public final class NamedSourcePlanner {
                                 ? Stream.of(source, WalSource.baseOf(source))
                                 : Stream.of(source))
                 .flatMap(source ->
-                        JobPlanner.known(state, backup)
+                        JobPlanner.baseJobs(state, backup)
                                 .filter(job -> !revoked.test(job.client(), job.openedMicros()))
                                 .filter(job ->
                                         job.row().filter(r -> isMadeAt(r, machine)).isPresent())
-                                .filter(job -> job.row().filter(r -> has(r, source)).isPresent())
+                                .filter(job ->
+                                        job.row().filter(r -> hasDump(r, source)).isPresent())
                                 .limit(1))
                 .distinct()
                 .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))
                 .toList();
     }
 
-    public static boolean has(CatalogRecord row, String source) {
-        return namedIn(row).anyMatch(source::equals)
+    public static boolean hasDump(CatalogRecord row, String source) {
+        return namedSources(row).anyMatch(source::equals)
                 && !MissingSourceDetector.hasFailed(row, source);
     }
 
     /** Returns a note for a file restore whose backup has dumps, so that nobody assumes that a database was restored. */
-    static Optional<String> asFiles(ClusterState state, JobRecord restore) {
+    static Optional<String> unrestoredDumpsNote(ClusterState state, JobRecord restore) {
         Identifier output = restore.job().pairs().getFirst().output();
         if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {
             return Optional.empty();
         }
         return JobPlanner.pieceOf(restore.job())
-                .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                .flatMap(piece -> JobPlanner.findBackupJob(state, piece))
                 .flatMap(JobRecord::row)
-                .flatMap(row -> asFiles(row, output));
+                .flatMap(row -> unrestoredDumpsNote(row, output));
     }
 
-    private static Optional<String> asFiles(CatalogRecord row, Identifier output) {
+    private static Optional<String> unrestoredDumpsNote(CatalogRecord row, Identifier output) {
         boolean leftOut =
-                !pathsIn(row).isEmpty()
-                        && JobPlanner.includes(output).equals(pathsIn(row))
+                !fileSources(row).isEmpty()
+                        && JobPlanner.includes(output).equals(fileSources(row))
                         && output.location().equals("/");
         List<String> dumps =
-                namedIn(row)
-                        .filter(source -> !Source.parse(source).isTree() && has(row, source))
-                        .filter(source -> leftOut || isWanted(row, output, Source.path(source)))
+                namedSources(row)
+                        .filter(source -> !Source.parse(source).isTree() && hasDump(row, source))
+                        .filter(source -> leftOut || isIncluded(row, output, Source.path(source)))
                         .toList();
         return dumps.stream()
                 .findFirst()
@@ -337,11 +344,11 @@ public final class NamedSourcePlanner {
                         "This has %s of %s. To restore it by its own method: %s"
                                 .formatted(
                                         leftOut ? "nothing" : "only the dump's files",
-                                        AgentReportTruncator.line(String.join(", ", dumps)),
-                                        command(row, first)));
+                                        AgentReportTruncator.truncateLine(String.join(", ", dumps)),
+                                        restoreCommand(row, first)));
     }
 
-    private static boolean isWanted(CatalogRecord row, Identifier output, String folder) {
+    private static boolean isIncluded(CatalogRecord row, Identifier output, String folder) {
         List<String> include = JobPlanner.includes(output);
         String root = row.root().equals("/") ? "" : row.root();
         return (include.isEmpty() ? Stream.of(output.param("from").orElse("")) : include.stream())

@@ -26,41 +26,41 @@ import org.slf4j.LoggerFactory;
  * @param follow runs a job that was opened
  */
 record OtherMachineBackups(
-        RaftClusterStateStore store, NodeRpcClients peers, Consumer<UUID> follow) {
+        RaftClusterStateStore stateStore, NodeRpcClients rpcClients, Consumer<UUID> follow) {
     private static final Logger LOG = LoggerFactory.getLogger(OtherMachineBackups.class);
 
     /** How long the requested backup waits for the other machine's backup. */
     private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     static boolean isRunning(ClusterState state, UUID client) {
         return state.openJobs().stream()
                 .anyMatch(job ->
                         job.client().equals(client)
                                 && job.isLiveBackup()
-                                && JobMachine.isOther(job));
+                                && JobMachine.isOnOtherMachine(job));
     }
 
     /** Backs up the other machine if needed, before a job takes its slots. A new leader may safely repeat the call. */
-    void before(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
+    void runBefore(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
         if (!(job.isLiveBackup() || job.isLog())
-                || JobMachine.isOther(job)
+                || JobMachine.isOnOtherMachine(job)
                 || job.state() != JobState.OPEN) {
             return;
         }
-        MachineConfirmer confirmer = new MachineConfirmer(store, peers);
+        MachineConfirmer confirmer = new MachineConfirmer(stateStore, rpcClients);
         confirmer.confirmReplicated(job);
         try {
-            StateQueries lookup = StateQueries.in(store.state());
-            if (job.isLog() || JobMachine.unconfirmed(lookup, job).isEmpty()) {
+            StateQueries queries = StateQueries.of(stateStore.state());
+            if (job.isLog() || JobMachine.unconfirmedSources(queries, job).isEmpty()) {
                 return;
             }
             // A folder that was named by hand may not exist on the other machine.
             if (!Collections.disjoint(
-                    JobPlanner.clientOf(lookup, job).view().sources(),
+                    JobPlanner.clientOf(queries, job).view().sources(),
                     MissingSourceDetector.sources(job))) {
-                open(job);
+                openBackup(job);
             }
         } catch (ApiException e) {
             LOG.warn(
@@ -69,40 +69,40 @@ record OtherMachineBackups(
                     e.getMessage());
         }
         long began = System.nanoTime();
-        while (isRunning(store.state(), job.client())) {
+        while (isRunning(stateStore.state(), job.client())) {
             if (isStopped.getAsBoolean() || System.nanoTime() - began > MAX_WAIT.toNanos()) {
                 return;
             }
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
         confirmer.confirmUncontested(job);
     }
 
-    private void open(JobRecord ordered) {
-        StateQueries lookup = StateQueries.in(store.state());
-        StateQueries.Client client = JobPlanner.clientOf(lookup, ordered);
+    private void openBackup(JobRecord requested) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        StateQueries.Client client = JobPlanner.clientOf(queries, requested);
         UUID name =
                 UUID.nameUUIDFromBytes(
-                        ("other-machine/" + ordered.id()).getBytes(StandardCharsets.UTF_8));
+                        ("other-machine/" + requested.id()).getBytes(StandardCharsets.UTF_8));
         UUID id =
                 Uuid7.of(
-                        ordered.openedMicros() / 1000,
+                        requested.openedMicros() / 1000,
                         name.getMostSignificantBits(),
                         name.getLeastSignificantBits());
-        if (lookup.state().job(id).isPresent()
-                || isRunning(lookup.state(), client.id())
-                || !OtherMachineProbe.answersNow(lookup, peers, client)) {
+        if (queries.state().job(id).isPresent()
+                || isRunning(queries.state(), client.id())
+                || !OtherMachineProbe.isReachable(queries, rpcClients, client)) {
             return;
         }
         // Dated just before the requested backup, which may take the other machine out of service.
         Job job =
                 JobMachine.onOtherMachine(
-                        JobPlanner.repeat(lookup, client, ordered.job(), id),
-                        ordered.openedMicros() - 1);
+                        JobPlanner.repeatBackup(queries, client, requested.job(), id),
+                        requested.openedMicros() - 1);
         // Incremental, because a manual full backup would accept shrunken sources on the other
         // machine too.
-        store.submit(
-                new StateCommand.JobOpened(job, ordered.kind(), client.id(), "incremental"), id);
+        stateStore.submit(
+                new StateCommand.JobOpened(job, requested.kind(), client.id(), "incremental"), id);
         follow.accept(id);
     }
 }

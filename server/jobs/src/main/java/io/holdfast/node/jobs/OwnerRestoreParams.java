@@ -20,32 +20,33 @@ import java.util.UUID;
 
 /** Builds the extra agent parameters for data owners' restores into new folders, and recognizes such jobs. Pure. */
 public final class OwnerRestoreParams {
-    private static final String COPY = "copy";
-    private static final String PROGRAM = "program";
-    private static final String TEST = "test";
-    private static final DerivedValueCache.Key<Map<UUID, List<ByteString>>> PERMITTED =
+    private static final String COPY_PARAM = "copy";
+    private static final String PROGRAM_PARAM = "program";
+    private static final String TEST_VALUE = "test";
+    private static final DerivedValueCache.Key<Map<UUID, List<ByteString>>> PERMITTED_KEYS_CACHE =
             new DerivedValueCache.Key<>();
 
     private OwnerRestoreParams() {}
 
     /** Marks an owner's restore as a copy or a test if its target is in the owner's test folder. */
-    public static Job marked(ClusterState state, Job restore, UUID target) {
+    public static Job withCopyParams(ClusterState state, Job restore, UUID target) {
         Job.Pair pair = restore.pairs().getFirst();
         Identifier output = pair.output();
         Optional<OwnerResource> owner =
                 state.resource(target)
-                        .flatMap(client -> ClientOwnership.of(state, client.resource()));
-        Optional<String> name = owner.flatMap(o -> nameIn(o, output.location()));
+                        .flatMap(client -> ClientOwnership.ownerOf(state, client.resource()));
+        Optional<String> name = owner.flatMap(o -> copyName(o, output.location()));
         if (name.isEmpty()) {
             return restore;
         }
         boolean isTest =
                 name.get().startsWith(OwnerApi.TEST) && JobPlanner.writesWholePiece(restore);
         List<Identifier.Param> params = new ArrayList<>(output.params());
-        params.add(new Identifier.Param.KeyValue(COPY, isTest ? TEST : "files"));
+        params.add(new Identifier.Param.KeyValue(COPY_PARAM, isTest ? TEST_VALUE : "files"));
         owner.flatMap(OwnerResource::testProgram)
                 .filter(_ -> isTest)
-                .ifPresent(program -> params.add(new Identifier.Param.KeyValue(PROGRAM, program)));
+                .ifPresent(program ->
+                        params.add(new Identifier.Param.KeyValue(PROGRAM_PARAM, program)));
         return new Job(
                 restore.id(),
                 Optional.empty(),
@@ -60,7 +61,7 @@ public final class OwnerRestoreParams {
     }
 
     /** Returns the folder name if the path is a copy or test in the owner's test folder. */
-    public static Optional<String> nameIn(OwnerResource owner, String path) {
+    public static Optional<String> copyName(OwnerResource owner, String path) {
         return owner.testFolder()
                 .filter(folder -> path.startsWith(folder + "/"))
                 .map(folder -> path.substring(folder.length() + 1))
@@ -68,17 +69,17 @@ public final class OwnerRestoreParams {
                         name.matches("(" + OwnerApi.TEST + "|" + OwnerApi.COPY + ")[\\w-]{1,40}"));
     }
 
-    public static boolean isTest(JobRecord job) {
+    public static boolean isRestoreTest(JobRecord job) {
         return job.isRestore()
-                && ClientOwnership.haveAsked(job)
-                && output(job).param(COPY).equals(Optional.of(TEST));
+                && ClientOwnership.isOwnerJob(job)
+                && output(job).param(COPY_PARAM).equals(Optional.of(TEST_VALUE));
     }
 
-    public static Optional<String> program(JobRecord test) {
-        return output(test).param(PROGRAM);
+    public static Optional<String> testProgram(JobRecord test) {
+        return output(test).param(PROGRAM_PARAM);
     }
 
-    public static String target(JobRecord copy) {
+    public static String targetFolder(JobRecord copy) {
         return output(copy).location();
     }
 
@@ -87,12 +88,12 @@ public final class OwnerRestoreParams {
     }
 
     /** Whether the permit of a client's owner covers the client and all current keys of its agents. */
-    public static boolean lends(ClusterState state, Resource client) {
+    public static boolean isCoveredByPermit(ClusterState state, Resource client) {
         return ClientOwnership.resourceOf(state, client)
                 .map(owner ->
                         owner.derived()
                                 .get(
-                                        PERMITTED,
+                                        PERMITTED_KEYS_CACHE,
                                         () ->
                                                 OwnerPermitCrypto.clients(
                                                         OwnerPermitCrypto.of(owner.resource())))

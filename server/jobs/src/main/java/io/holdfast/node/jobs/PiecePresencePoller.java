@@ -22,31 +22,31 @@ import org.jspecify.annotations.Nullable;
  * how long that takes. So each client has at most one asynchronous request, whose result a later round picks up. Rounds must not overlap.
  */
 final class PiecePresencePoller {
-    private static final int AT_ONCE = 4;
+    private static final int MAX_CONCURRENT_REQUESTS = 4;
 
     /** Older results are discarded and requested again. Longer than the interval between an idle node's rounds. */
-    private static final Duration FRESH = Duration.ofMinutes(2);
+    private static final Duration RESULT_TTL = Duration.ofMinutes(2);
 
-    private final Duration patience;
-    private final LongSupplier nanos;
-    private final Semaphore places = new Semaphore(AT_ONCE, true);
-    private final Map<UUID, Question> open = new HashMap<>();
+    private final Duration waitTimeout;
+    private final LongSupplier nanoClock;
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT_REQUESTS, true);
+    private final Map<UUID, Question> pendingByClient = new HashMap<>();
 
-    private record Answer(List<JobRecord> stored, long at) {}
+    private record Answer(List<JobRecord> stored, long receivedNanos) {}
 
     private static final class Question {
-        final Object era;
+        final Object topologyVersion;
         volatile @Nullable Answer answer;
 
-        Question(Object era) {
-            this.era = era;
+        Question(Object topologyVersion) {
+            this.topologyVersion = topologyVersion;
         }
     }
 
     /** @param waitTimeout how long a round waits for the requests that it has started */
-    PiecePresencePoller(Duration patience, LongSupplier nanos) {
-        this.patience = patience;
-        this.nanos = nanos;
+    PiecePresencePoller(Duration waitTimeout, LongSupplier nanoClock) {
+        this.waitTimeout = waitTimeout;
+        this.nanoClock = nanoClock;
     }
 
     /**
@@ -55,40 +55,40 @@ final class PiecePresencePoller {
      * @param topologyVersion a result counts only if this has not changed since its request
      * @param query returns the stored ones among the given jobs; blocks
      */
-    synchronized List<JobRecord> stored(
-            Object era, List<JobRecord> waiting, UnaryOperator<List<JobRecord>> ask)
+    synchronized List<JobRecord> pollStored(
+            Object topologyVersion, List<JobRecord> waiting, UnaryOperator<List<JobRecord>> query)
             throws InterruptedException {
         Map<UUID, List<JobRecord>> fresh =
                 waiting.stream()
-                        .filter(job -> !open.containsKey(job.client()))
+                        .filter(job -> !pendingByClient.containsKey(job.client()))
                         .collect(Collectors.groupingBy(JobRecord::client));
         CountDownLatch answered = new CountDownLatch(fresh.size());
         fresh.forEach((client, jobs) -> {
-            Question question = new Question(era);
-            open.put(client, question);
+            Question question = new Question(topologyVersion);
+            pendingByClient.put(client, question);
             Thread.ofVirtual()
                     .name("client-proof")
                     .start(() -> {
                         List<JobRecord> stored = List.of();
-                        places.acquireUninterruptibly();
+                        permits.acquireUninterruptibly();
                         try {
-                            stored = ask.apply(jobs);
+                            stored = query.apply(jobs);
                         } finally {
-                            places.release();
-                            question.answer = new Answer(stored, nanos.getAsLong());
+                            permits.release();
+                            question.answer = new Answer(stored, nanoClock.getAsLong());
                             answered.countDown();
                         }
                     });
         });
-        var _ = answered.await(patience.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = answered.await(waitTimeout.toNanos(), TimeUnit.NANOSECONDS);
 
         Set<JobRecord> stored = new HashSet<>();
-        for (Map.Entry<UUID, Question> one : new ArrayList<>(open.entrySet())) {
+        for (Map.Entry<UUID, Question> one : new ArrayList<>(pendingByClient.entrySet())) {
             Answer answer = one.getValue().answer;
             if (answer != null) {
-                open.remove(one.getKey());
-                if (one.getValue().era.equals(era)
-                        && nanos.getAsLong() - answer.at() < FRESH.toNanos()) {
+                pendingByClient.remove(one.getKey());
+                if (one.getValue().topologyVersion.equals(topologyVersion)
+                        && nanoClock.getAsLong() - answer.receivedNanos() < RESULT_TTL.toNanos()) {
                     stored.addAll(answer.stored());
                 }
             }

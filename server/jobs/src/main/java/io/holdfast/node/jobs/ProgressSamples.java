@@ -6,25 +6,25 @@ import java.util.List;
 
 /** Evenly spaced samples of a job's progress. When full, every second sample is dropped. Not thread-safe. */
 final class ProgressSamples {
-    static final int MOST = 120;
+    static final int MAX_SAMPLES = 120;
 
-    private final List<JobSearchApi.Sample> kept = new ArrayList<>();
-    private long apartMillis = 1000;
+    private final List<JobSearchApi.Sample> samples = new ArrayList<>();
+    private long intervalMillis = 1000;
 
     void add(JobSearchApi.Sample sample) {
-        if (!kept.isEmpty() && sample.millis() - kept.getLast().millis() < apartMillis) {
+        if (!samples.isEmpty() && sample.millis() - samples.getLast().millis() < intervalMillis) {
             return;
         }
-        kept.add(sample);
-        if (kept.size() > MOST) {
-            for (int i = MOST - 1; i > 0; i -= 2) {
-                kept.remove(i);
+        samples.add(sample);
+        if (samples.size() > MAX_SAMPLES) {
+            for (int i = MAX_SAMPLES - 1; i > 0; i -= 2) {
+                samples.remove(i);
             }
-            apartMillis *= 2;
+            intervalMillis *= 2;
         }
     }
 
     List<JobSearchApi.Sample> all() {
-        return List.copyOf(kept);
+        return List.copyOf(samples);
     }
 }

@@ -13,9 +13,9 @@ final class RansomwareRule {
     private static final long MIN_PERCENT = 2;
 
     /** This many encrypted files always count, even if the operating system's files make their share tiny. */
-    private static final long MANY_FILES = 500;
+    private static final long MAX_FILE_THRESHOLD = 500;
 
-    private static final long TIMES_USUAL = 3;
+    private static final long UNUSUAL_FACTOR = 3;
 
     /** @param accepted whether an operator has marked that very backup good */
     record CleanBackup(FileChanges changes, boolean accepted) {}
@@ -23,32 +23,35 @@ final class RansomwareRule {
     private RansomwareRule() {}
 
     /** Returns why a backup is suspect, if it is. History can only clear a backup, never make it suspect. */
-    static Optional<String> reason(
+    static Optional<String> suspicionReason(
             FileChanges changes, JobTotals totals, List<CleanBackup> history) {
         long before =
-                Math.max(replaced(changes), totals.files() - changes.added() + changes.deleted());
-        long least = Math.clamp(before * MIN_PERCENT / 100, MIN_FILES, MANY_FILES);
-        if (changes.encrypted() >= least
+                Math.max(
+                        replacedFiles(changes),
+                        totals.files() - changes.added() + changes.deleted());
+        long threshold = Math.clamp(before * MIN_PERCENT / 100, MIN_FILES, MAX_FILE_THRESHOLD);
+        if (changes.encrypted() >= threshold
                 && isUnusual(FileChanges::encrypted, changes, before, history)) {
             return Optional.of(
-                    share(changes.encrypted(), before) + " were replaced by what looks encrypted");
+                    formatShare(changes.encrypted(), before)
+                            + " were replaced by what looks encrypted");
         }
         // Pictures and archives whose headers are spared do not look encrypted.
         boolean incompressible =
                 totals.bytesNew() > totals.sourceBytes() / 4
                         && totals.bytesStored() > totals.bytesNew() / 10 * 9;
         if (incompressible
-                && replaced(changes) >= Math.max(MIN_FILES, before / 2)
-                && isUnusual(RansomwareRule::replaced, changes, before, history)) {
+                && replacedFiles(changes) >= Math.max(MIN_FILES, before / 2)
+                && isUnusual(RansomwareRule::replacedFiles, changes, before, history)) {
             return Optional.of(
-                    share(replaced(changes), before)
+                    formatShare(replacedFiles(changes), before)
                             + " were replaced by data that does not compress");
         }
         return Optional.empty();
     }
 
     /** A deleted file counts only if one was added for it: {@code git gc} packs hundreds into one. */
-    private static long replaced(FileChanges changes) {
+    private static long replacedFiles(FileChanges changes) {
         return changes.changed() + Math.min(changes.deleted(), changes.added());
     }
 
@@ -78,12 +81,14 @@ final class RansomwareRule {
                         .max()
                         .orElse(0);
         long usual =
-                Math.min(TIMES_USUAL * median, median + Math.max(MIN_FILES, (files - median) / 2));
-        long allowed = Math.min(TIMES_USUAL * precedent, precedent + (files - precedent) / 2);
+                Math.min(
+                        UNUSUAL_FACTOR * median,
+                        median + Math.max(MIN_FILES, (files - median) / 2));
+        long allowed = Math.min(UNUSUAL_FACTOR * precedent, precedent + (files - precedent) / 2);
         return count.applyAsLong(changes) > Math.max(usual, allowed);
     }
 
-    private static String share(long files, long all) {
+    private static String formatShare(long files, long all) {
         return String.format(Locale.ROOT, "%,d of %,d files", files, all);
     }
 }

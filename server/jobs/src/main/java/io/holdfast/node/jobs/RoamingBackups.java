@@ -16,49 +16,51 @@ import java.util.Optional;
 final class RoamingBackups {
 
     /** Doubles with each interruption within a day, so that a client with a bad link cannot flood the cluster state with jobs. */
-    private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
 
     private RoamingBackups() {}
 
-    static Optional<DueBackup> due(
-            StateQueries lookup, BackupStartTimes turns, Client client, Instant now) {
+    static Optional<DueBackup> dueBackup(
+            StateQueries queries, BackupStartTimes startTimes, Client client, Instant now) {
         List<JobRecord> backups =
-                lookup.state().jobsOf(client.id()).stream()
+                queries.state().jobsOf(client.id()).stream()
                         .filter(JobRecord::isLiveBackup)
                         .filter(j ->
-                                JobPlanner.covers(
+                                JobPlanner.coversAllSources(
                                         j.job().pairs().getFirst().input(), client.view()))
                         .toList();
         Optional<JobRecord> last = backups.stream().findFirst();
         if (last.filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor()).isPresent()) {
             return Optional.empty();
         }
-        Instant tried =
+        Instant lastAttempt =
                 last.map(JobRecord::openedMicros)
-                        .or(() -> lookup.state().backedMicros(client.id()))
+                        .or(() -> queries.state().backedMicros(client.id()))
                         .map(micros -> Instant.ofEpochMilli(micros / 1000))
-                        .orElseGet(() -> BackupStartTimes.added(client));
+                        .orElseGet(() -> BackupStartTimes.addedAt(client));
         long dayAgo = now.minus(Duration.ofDays(1)).toEpochMilli() * 1000;
         long recent =
                 backups.stream()
                         .takeWhile(j -> isInterrupted(j) && j.openedMicros() > dayAgo)
                         .count();
         Optional<String> level =
-                turns.newest(client)
-                        .filter(tried::isBefore)
-                        .flatMap(_ -> JobScheduler.schedule(lookup, client))
+                startTimes
+                        .latestStart(client)
+                        .filter(lastAttempt::isBefore)
+                        .flatMap(_ -> JobScheduler.backupScheduleOf(queries, client))
                         .map(ScheduleResource::level)
                         .or(() ->
                                 last.filter(j ->
                                                 isInterrupted(j)
-                                                        || JobScheduler.isLost(lookup.state(), j))
-                                        .filter(_ -> !now.isBefore(tried.plus(pause(recent))))
+                                                        || JobScheduler.isLost(queries.state(), j))
+                                        .filter(_ ->
+                                                !now.isBefore(lastAttempt.plus(retryDelay(recent))))
                                         .map(JobRecord::level));
         return level.map(word -> new DueBackup(client.id(), now, word, now, Optional.empty()));
     }
 
-    private static Duration pause(long interruptions) {
-        return FIRST_PAUSE.multipliedBy(1L << Math.min(interruptions, 12));
+    private static Duration retryDelay(long interruptions) {
+        return INITIAL_RETRY_DELAY.multipliedBy(1L << Math.min(interruptions, 12));
     }
 
     private static boolean isInterrupted(JobRecord job) {

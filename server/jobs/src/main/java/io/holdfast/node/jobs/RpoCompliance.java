@@ -35,35 +35,35 @@ import java.util.stream.Collectors;
  */
 public record RpoCompliance(
         Duration target,
-        long sinceMicros,
-        long greenMicros,
-        Duration takes,
+        long lastGoodMicros,
+        long lastGreenMicros,
+        Duration backupDuration,
         long dueMicros,
-        boolean busy) {
+        boolean running) {
     /** The backup duration is that of the slowest of this many recent good backups. */
-    private static final int SAMPLES = 3;
+    private static final int DURATION_SAMPLES = 3;
 
-    private static final Duration FIRST_AFTER = Duration.ofMinutes(1);
-    private static final Duration FIRST_PAUSE = Duration.ofMinutes(5);
-    private static final Duration LONGEST_PAUSE = Duration.ofHours(6);
+    private static final Duration FIRST_BACKUP_DELAY = Duration.ofMinutes(1);
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofMinutes(5);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofHours(6);
 
     /** Returns the compliance of each client whose policy has an RPO. */
-    public static Map<UUID, RpoCompliance> all(StateQueries lookup, long nowMicros) {
-        Set<UUID> busy =
-                lookup.state().openJobs().stream()
+    public static Map<UUID, RpoCompliance> byClient(StateQueries queries, long nowMicros) {
+        Set<UUID> running =
+                queries.state().openJobs().stream()
                         .filter(job -> isBackup(job, nowMicros))
                         .map(JobRecord::client)
                         .collect(Collectors.toSet());
-        boolean twoSites = !lookup.state().hasOneSite();
-        Map<UUID, RpoCompliance> points = new HashMap<>();
-        for (Client client : lookup.clients()) {
+        boolean twoSites = !queries.state().hasOneSite();
+        Map<UUID, RpoCompliance> byClient = new HashMap<>();
+        for (Client client : queries.clients()) {
             UUID id = client.id();
-            target(lookup, client)
+            target(queries, client)
                     .map(target ->
-                            of(lookup, client, target, twoSites, busy.contains(id), nowMicros))
-                    .ifPresent(point -> points.put(id, point));
+                            of(queries, client, target, twoSites, running.contains(id), nowMicros))
+                    .ifPresent(point -> byClient.put(id, point));
         }
-        return points;
+        return byClient;
     }
 
     private static boolean isBackup(JobRecord job, long nowMicros) {
@@ -72,116 +72,117 @@ public record RpoCompliance(
 
     /** The recent backups of a client's own sources, read newest first and only as far as needed. */
     private static final class History {
-        final List<JobRecord> good = new ArrayList<>();
+        final List<JobRecord> goodBackups = new ArrayList<>();
 
         /** The failures since the newest good backup. */
-        final List<JobRecord> failed = new ArrayList<>();
+        final List<JobRecord> failedBackups = new ArrayList<>();
 
-        Optional<JobRecord> green = Optional.empty();
+        Optional<JobRecord> newestGreen = Optional.empty();
 
-        private final Question question;
+        private final Question criteria;
 
         /** The inputs of a history other than the jobs. The current time matters only if a job is dated in the future. */
         private record Question(String source, boolean atBothSites) {}
 
         /** Caches the history until the client's job list changes, because the scheduler asks every second. */
-        private static final DerivedValueCache.Key<History> READ = new DerivedValueCache.Key<>();
+        private static final DerivedValueCache.Key<History> CACHE_KEY =
+                new DerivedValueCache.Key<>();
 
-        static History of(StateList<JobRecord> jobs, Question question, long nowMicros) {
+        static History of(StateList<JobRecord> jobs, Question criteria, long nowMicros) {
             if (jobs.isEmpty() || Moment.isToCome(jobs.getFirst().openedMicros(), nowMicros)) {
-                return new History(jobs, question, nowMicros);
+                return new History(jobs, criteria, nowMicros);
             }
             return jobs.derived()
                     .get(
-                            READ,
-                            known -> known.question.equals(question),
-                            () -> new History(jobs, question, nowMicros));
+                            CACHE_KEY,
+                            known -> known.criteria.equals(criteria),
+                            () -> new History(jobs, criteria, nowMicros));
         }
 
-        private History(List<JobRecord> jobs, Question question, long nowMicros) {
-            this.question = question;
+        private History(List<JobRecord> jobs, Question criteria, long nowMicros) {
+            this.criteria = criteria;
             for (JobRecord job : jobs) {
-                if (good.size() == SAMPLES && green.isPresent()) {
+                if (goodBackups.size() == DURATION_SAMPLES && newestGreen.isPresent()) {
                     break;
                 }
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
                         && Source.place(job.job().pairs().getFirst().input())
-                                .equals(question.source())) {
-                    add(job, !question.atBothSites() || job.isProtected());
+                                .equals(criteria.source())) {
+                    add(job, !criteria.atBothSites() || job.isProtected());
                 }
             }
         }
 
-        private void add(JobRecord job, boolean isWhereWanted) {
+        private void add(JobRecord job, boolean isGreen) {
             if (!job.isGoodBackup()) {
-                if (good.isEmpty()) {
-                    failed.add(job);
+                if (goodBackups.isEmpty()) {
+                    failedBackups.add(job);
                 }
                 return;
             }
-            if (good.size() < SAMPLES) {
-                good.add(job);
+            if (goodBackups.size() < DURATION_SAMPLES) {
+                goodBackups.add(job);
             }
-            if (green.isEmpty() && isWhereWanted) {
-                green = Optional.of(job);
+            if (newestGreen.isEmpty() && isGreen) {
+                newestGreen = Optional.of(job);
             }
         }
 
         /** Excludes the wait for replication, because the other site may be down for days. */
-        long takes() {
+        long slowestMicros() {
             long slowest = 0;
-            for (JobRecord job : good) {
+            for (JobRecord job : goodBackups) {
                 slowest = Math.max(slowest, job.endedMicros() - job.openedMicros());
             }
             return slowest;
         }
     }
 
-    private static Optional<Duration> target(StateQueries lookup, Client client) {
+    private static Optional<Duration> target(StateQueries queries, Client client) {
         try {
-            return lookup.unbacked(client, lookup.state().epoch().site()).isPresent()
+            return queries.noBackupReason(client, queries.state().epoch().site()).isPresent()
                     ? Optional.empty()
-                    : Optional.of(lookup.policy(client)).flatMap(PolicyResource::rpo);
+                    : Optional.of(queries.policy(client)).flatMap(PolicyResource::rpo);
         } catch (ApiException e) {
             return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
     }
 
     private static RpoCompliance of(
-            StateQueries lookup,
+            StateQueries queries,
             Client client,
             Duration rpo,
             boolean twoSites,
-            boolean busy,
+            boolean running,
             long nowMicros) {
         boolean atBothSites =
-                twoSites && lookup.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
+                twoSites && queries.policy(client).greenAt() == PolicyResource.GreenAt.DR_DATA;
         History history =
                 History.of(
-                        lookup.state().jobsOf(client.id()),
+                        queries.state().jobsOf(client.id()),
                         new History.Question(client.view().sourcePath(), atBothSites),
                         nowMicros);
-        List<JobRecord> good = history.good;
-        long takes = history.takes();
+        List<JobRecord> good = history.goodBackups;
+        long durationMicros = history.slowestMicros();
         long target = micros(rpo);
         long added = client.id().version() == 7 ? Uuid7.epochMillis(client.id()) * 1000 : 0;
         long since = good.isEmpty() ? added : good.getFirst().openedMicros();
-        long green = history.green.map(JobRecord::openedMicros).orElse(added);
+        long green = history.newestGreen.map(JobRecord::openedMicros).orElse(added);
         // Start early by 2.5 backup durations plus a tenth of the target, because jobs may have to
         // queue.
         long due =
                 good.isEmpty()
-                        ? since + micros(FIRST_AFTER)
-                        : since + Math.max(0, target - takes * 5 / 2 - target / 10);
-        List<JobRecord> failed = history.failed;
+                        ? since + micros(FIRST_BACKUP_DELAY)
+                        : since + Math.max(0, target - durationMicros * 5 / 2 - target / 10);
+        List<JobRecord> failed = history.failedBackups;
         if (!failed.isEmpty()) {
-            long pause = micros(FIRST_PAUSE) << Math.min(failed.size() - 1, 10);
+            long pause = micros(INITIAL_RETRY_DELAY) << Math.min(failed.size() - 1, 10);
             long last = failed.stream().mapToLong(JobRecord::endedMicros).max().orElseThrow();
-            due = Math.max(due, last + Math.min(pause, Math.min(target, micros(LONGEST_PAUSE))));
+            due = Math.max(due, last + Math.min(pause, Math.min(target, micros(MAX_RETRY_DELAY))));
         }
         return new RpoCompliance(
-                rpo, since, green, Duration.of(takes, ChronoUnit.MICROS), due, busy);
+                rpo, since, green, Duration.of(durationMicros, ChronoUnit.MICROS), due, running);
     }
 
     private static long micros(Duration duration) {
@@ -190,16 +191,16 @@ public record RpoCompliance(
 
     /** Whether more would be lost now than the policy allows. */
     public boolean isMissed(long nowMicros) {
-        return nowMicros - greenMicros > micros(target);
+        return nowMicros - lastGreenMicros > micros(target);
     }
 
     /** Whether the newest good backup is older than the RPO, regardless of replication. */
     public boolean isLate(long nowMicros) {
-        return nowMicros - sinceMicros > micros(target);
+        return nowMicros - lastGoodMicros > micros(target);
     }
 
     /** Whether backups take so long that the target cannot be held, however often they begin. */
     public boolean isTooSlow() {
-        return takes.compareTo(target) >= 0;
+        return backupDuration.compareTo(target) >= 0;
     }
 }

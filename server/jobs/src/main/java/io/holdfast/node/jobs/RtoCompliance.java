@@ -23,10 +23,10 @@ import java.util.UUID;
  */
 public record RtoCompliance(Duration target, Optional<Measured> measured) {
     /** A restore of less than a tenth of the data is dominated by start-up time. */
-    private static final int LEAST_PART = 10;
+    private static final int MAX_SIZE_RATIO = 10;
 
     /** Caches the measurements until the job list changes. */
-    private static final DerivedValueCache.Key<Map<UUID, Measured>> TOLD =
+    private static final DerivedValueCache.Key<Map<UUID, Measured>> CACHE_KEY =
             new DerivedValueCache.Key<>();
 
     /**
@@ -35,18 +35,18 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
      * @param duration how long a full restore would take
      * @param atMicros when the measured restore began
      */
-    public record Measured(Duration takes, long atMicros) {}
+    public record Measured(Duration duration, long atMicros) {}
 
     /** Returns the compliance of each client whose policy has an RTO. */
-    public static Map<UUID, RtoCompliance> all(StateQueries lookup) {
+    public static Map<UUID, RtoCompliance> byClient(StateQueries queries) {
         Map<UUID, Duration> targets = new HashMap<>();
-        for (Client client : lookup.clients()) {
-            target(lookup, client).ifPresent(target -> targets.put(client.id(), target));
+        for (Client client : queries.clients()) {
+            target(queries, client).ifPresent(target -> targets.put(client.id(), target));
         }
         if (targets.isEmpty()) {
             return Map.of();
         }
-        Map<UUID, Measured> measured = measurements(lookup);
+        Map<UUID, Measured> measured = measurements(queries);
         Map<UUID, RtoCompliance> times = new HashMap<>();
         targets.forEach((client, target) ->
                 times.put(
@@ -56,35 +56,35 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
     }
 
     /** Returns the estimate for each client with a suitable restore in the cluster state, whatever its policy. */
-    public static Map<UUID, Measured> measurements(StateQueries lookup) {
-        return lookup.state().restores().isEmpty()
+    public static Map<UUID, Measured> measurements(StateQueries queries) {
+        return queries.state().restores().isEmpty()
                 ? Map.of()
-                : lookup.state().jobs().derived().get(TOLD, () -> measure(lookup.state()));
+                : queries.state().jobs().derived().get(CACHE_KEY, () -> measure(queries.state()));
     }
 
     private static Map<UUID, Measured> measure(ClusterState state) {
         Map<UUID, Measured> all = new HashMap<>();
         for (JobRecord restore : state.restores()) {
             JobPlanner.pieceOf(restore.job())
-                    .flatMap(piece -> JobPlanner.makerOf(state, piece))
+                    .flatMap(piece -> JobPlanner.findBackupJob(state, piece))
                     .filter(read -> read.isGoodBackup() && read.client().equals(restore.client()))
                     .flatMap(read ->
                             state.jobsOf(read.client()).stream()
                                     .filter(JobRecord::isGoodBackup)
                                     .findFirst())
-                    .filter(newest -> tells(restore, newest))
+                    .filter(newest -> isRepresentative(restore, newest))
                     .ifPresent(newest ->
                             all.merge(
                                     newest.client(),
-                                    measured(restore, newest),
+                                    extrapolate(restore, newest),
                                     RtoCompliance::later));
         }
         return Map.copyOf(all);
     }
 
-    private static Optional<Duration> target(StateQueries lookup, Client client) {
+    private static Optional<Duration> target(StateQueries queries, Client client) {
         try {
-            return client.view().retired() ? Optional.empty() : lookup.policy(client).rto();
+            return client.view().retired() ? Optional.empty() : queries.policy(client).rto();
         } catch (ApiException e) {
             return Optional.empty(); // its group or policy is gone, which is reported elsewhere
         }
@@ -94,15 +94,15 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         return a.atMicros() > b.atMicros() ? a : b;
     }
 
-    private static boolean tells(JobRecord restore, JobRecord backup) {
+    private static boolean isRepresentative(JobRecord restore, JobRecord backup) {
         return restore.state().isComplete()
                 && restore.totals().bytesRead() > 0
                 && !JobPlanner.isDryRun(restore.job())
-                && restore.totals().bytesRead() >= backup.totals().sourceBytes() / LEAST_PART;
+                && restore.totals().bytesRead() >= backup.totals().sourceBytes() / MAX_SIZE_RATIO;
     }
 
     /** Scales by bytes or by file count, whichever ratio is larger, since either can dominate the time. */
-    private static Measured measured(JobRecord restore, JobRecord backup) {
+    private static Measured extrapolate(JobRecord restore, JobRecord backup) {
         JobTotals wrote = restore.totals();
         JobTotals all = backup.totals();
         double times =
@@ -117,6 +117,6 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
 
     /** Whether a restore is known to take longer than the policy allows. */
     public boolean isMissed() {
-        return measured.filter(m -> m.takes().compareTo(target) > 0).isPresent();
+        return measured.filter(m -> m.duration().compareTo(target) > 0).isPresent();
     }
 }

@@ -17,33 +17,34 @@ import org.slf4j.LoggerFactory;
 /** Polls storages for their {@link StorageCapacity} on demand. An unreachable one keeps its last value. Thread-safe. */
 final class StorageCapacityCache {
     private static final Logger LOG = LoggerFactory.getLogger(StorageCapacityCache.class);
-    private static final long PATIENCE_SECONDS = 2;
+    private static final long LOOKUP_TIMEOUT_SECONDS = 2;
 
-    private final NodeRpcClients peers;
-    private final Map<Endpoint, StorageCapacity> known = new ConcurrentHashMap<>();
+    private final NodeRpcClients rpcClients;
+    private final Map<Endpoint, StorageCapacity> capacitiesByStorage = new ConcurrentHashMap<>();
     private final LoadingCache<Endpoint, CompletableFuture<?>> lookups =
             CacheBuilder.newBuilder()
                     .expireAfterWrite(Duration.ofSeconds(5))
                     .build(CacheLoader.from(this::lookup));
 
-    StorageCapacityCache(NodeRpcClients peers) {
-        this.peers = peers;
+    StorageCapacityCache(NodeRpcClients rpcClients) {
+        this.rpcClients = rpcClients;
     }
 
     /** Blocks briefly for the first answer of a storage, and never for later ones. */
-    StorageCapacity of(Endpoint storage) {
+    StorageCapacity get(Endpoint storage) {
         CompletableFuture<?> lookup = lookups.getUnchecked(storage);
-        if (!known.containsKey(storage)) {
+        if (!capacitiesByStorage.containsKey(storage)) {
             var _ = lookup.join();
         }
-        return known.computeIfAbsent(storage, _ -> StorageCapacity.UNKNOWN);
+        return capacitiesByStorage.computeIfAbsent(storage, _ -> StorageCapacity.UNKNOWN);
     }
 
     private CompletableFuture<?> lookup(Endpoint storage) {
         Runnable ask =
                 () -> {
                     try {
-                        known.put(storage, StorageCapacity.of(peers.storage(storage).status()));
+                        capacitiesByStorage.put(
+                                storage, StorageCapacity.of(rpcClients.storage(storage).status()));
                     } catch (RemoteException | RuntimeException e) {
                         LOG.debug(
                                 "Storage {} did not report its capacity: {}",
@@ -52,6 +53,6 @@ final class StorageCapacityCache {
                     }
                 };
         return CompletableFuture.runAsync(ask, Thread::startVirtualThread)
-                .completeOnTimeout(null, PATIENCE_SECONDS, TimeUnit.SECONDS);
+                .completeOnTimeout(null, LOOKUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -20,12 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Applies the {@link RansomwareRule} to a new backup, and marks it. Blocks; thread-safe. */
-record SuspectBackupMarker(RaftClusterStateStore log, NodeRpcClients peers) {
+record SuspectBackupMarker(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
     private static final Logger LOG = LoggerFactory.getLogger(SuspectBackupMarker.class);
     private static final int HISTORY_BACKUPS = 60;
 
     /** A write is refused when an operator has set a mark at the same moment. */
-    private static final int ATTEMPTS = 5;
+    private static final int MAX_ATTEMPTS = 5;
 
     /** Returns the change counts that an agent reported, clamped. */
     static Optional<FileChanges> changesOf(Outcome outcome) {
@@ -33,46 +33,48 @@ record SuspectBackupMarker(RaftClusterStateStore log, NodeRpcClients peers) {
         return outcome.hasChanges()
                 ? Optional.of(
                         new FileChanges(
-                                AgentReportTruncator.count(counts.getAdded()),
-                                AgentReportTruncator.count(counts.getChanged()),
-                                AgentReportTruncator.count(counts.getRenamed()),
-                                AgentReportTruncator.count(counts.getDeleted()),
-                                AgentReportTruncator.count(counts.getEncrypted()),
+                                AgentReportTruncator.clampCount(counts.getAdded()),
+                                AgentReportTruncator.clampCount(counts.getChanged()),
+                                AgentReportTruncator.clampCount(counts.getRenamed()),
+                                AgentReportTruncator.clampCount(counts.getDeleted()),
+                                AgentReportTruncator.clampCount(counts.getEncrypted()),
                                 counts.getPartial()))
                 : Optional.empty();
     }
 
     /** @return why the backup is suspect; empty if it is not */
-    Optional<String> check(CatalogRecord backup, JobTotals totals) throws InterruptedException {
+    Optional<String> markIfSuspect(CatalogRecord backup, JobTotals totals)
+            throws InterruptedException {
         Optional<String> reason =
                 FileChanges.of(backup.optional())
                         // Spares nearly all backups the query for their history.
                         .filter(changes ->
-                                RansomwareRule.reason(changes, totals, List.of()).isPresent())
-                        .flatMap(
-                                changes -> RansomwareRule.reason(changes, totals, history(backup)));
-        for (int i = 0; i < ATTEMPTS && reason.isPresent(); i++) {
-            BackupMarks marks = BackupMarks.of(log.state(), backup.client());
+                                RansomwareRule.suspicionReason(changes, totals, List.of())
+                                        .isPresent())
+                        .flatMap(changes ->
+                                RansomwareRule.suspicionReason(changes, totals, history(backup)));
+        for (int i = 0; i < MAX_ATTEMPTS && reason.isPresent(); i++) {
+            BackupMarks marks = BackupMarks.of(stateStore.state(), backup.client());
             BackupMarks next =
                     marks.withSuspect(backup.piece(), backup.backupTimeMicros(), reason.get());
             if (next.equals(marks)) {
                 break;
             }
-            log.submitWhileLeading(next.toCommand(), UUID.randomUUID());
+            stateStore.submitWhileLeading(next.toCommand(), UUID.randomUUID());
         }
         return reason;
     }
 
     private List<RansomwareRule.CleanBackup> history(CatalogRecord backup) {
-        StateQueries lookup = StateQueries.in(log.state());
-        BackupMarks marks = BackupMarks.of(lookup.state(), backup.client());
+        StateQueries queries = StateQueries.of(stateStore.state());
+        BackupMarks marks = BackupMarks.of(queries.state(), backup.client());
         CatalogFilter earlier =
                 CatalogFilter.all()
                         .ofClient(backup.client())
                         .between(Long.MIN_VALUE, backup.backupTimeMicros());
         try {
-            return new MergedCatalogReader(peers, lookup, lookup.state().epoch().site())
-                    .known(earlier, HISTORY_BACKUPS).rows().stream()
+            return new MergedCatalogReader(rpcClients, queries, queries.state().epoch().site())
+                    .newestAvailable(earlier, HISTORY_BACKUPS).rows().stream()
                             .map(CatalogRow::record)
                             .filter(row ->
                                     row.hasSameSources(backup)
@@ -82,7 +84,8 @@ record SuspectBackupMarker(RaftClusterStateStore log, NodeRpcClients peers) {
                                             .map(changes ->
                                                     new RansomwareRule.CleanBackup(
                                                             changes,
-                                                            marks.on(row.piece()).isPresent()))
+                                                            marks.directMark(row.piece())
+                                                                    .isPresent()))
                                             .stream())
                             .toList();
         } catch (ApiException e) {

@@ -15,24 +15,24 @@ public record SwitchoverTimeouts(Duration drain, Duration barrier) {
             new SwitchoverTimeouts(Duration.ofSeconds(60), Duration.ofSeconds(90));
 
     /** The switchover is aborted if a job has not ended this long after it was asked to stop. */
-    public static final Duration STOP = Duration.ofSeconds(30);
+    public static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     /** Allows for the remaining steps: epoch promises, a few log entries and an election. */
-    public static final Duration REST = Duration.ofMinutes(2);
+    public static final Duration HANDOVER_TIMEOUT = Duration.ofMinutes(2);
 
     /** Returns a request's timeouts, with {@link #DEFAULT} for omitted values. */
     public static SwitchoverTimeouts of(Requests.Switchover request) {
         return new SwitchoverTimeouts(
-                of(request.drainSeconds(), DEFAULT.drain),
-                of(request.barrierSeconds(), DEFAULT.barrier));
+                secondsOrDefault(request.drainSeconds(), DEFAULT.drain),
+                secondsOrDefault(request.barrierSeconds(), DEFAULT.barrier));
     }
 
-    private static Duration of(@Nullable Integer seconds, Duration otherwise) {
-        return seconds == null ? otherwise : Duration.ofSeconds(seconds);
+    private static Duration secondsOrDefault(@Nullable Integer seconds, Duration fallback) {
+        return seconds == null ? fallback : Duration.ofSeconds(seconds);
     }
 
     /** Returns the time within which a switchover completes or aborts. */
-    public Duration whole() {
-        return drain.plus(STOP).plus(barrier).plus(REST);
+    public Duration total() {
+        return drain.plus(STOP_TIMEOUT).plus(barrier).plus(HANDOVER_TIMEOUT);
     }
 }

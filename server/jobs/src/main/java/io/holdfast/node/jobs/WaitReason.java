@@ -8,20 +8,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** What a job or a due backup waits for; see {@link StatusView.Waiting}. */
-public record WaitReason(String kind, String what) {
+public record WaitReason(String kind, String description) {
     static final WaitReason AGENT = new WaitReason("agent", "an agent that does not answer");
     static final WaitReason CLIENT = new WaitReason("client", "earlier jobs of the same client");
     static final WaitReason OLD_AGENT =
             new WaitReason(
                     "old-agent",
                     "one of the "
-                            + JobSlots.OLD_AGENTS
+                            + JobSlots.MAX_OLD_AGENT_BACKUPS
                             + " places for agents of 0.2; upgrade them for more");
     static final WaitReason LEADER =
             new WaitReason(
                     "leader",
                     "the leader, whose heap (-Xmx) takes "
-                            + JobSlots.OF_LEADER
+                            + JobSlots.MAX_BACKUPS_PER_LEADER
                             + " backups at once");
     static final WaitReason SILENT_AGENTS =
             new WaitReason("silent-agents", "the end of many jobs whose agents do not answer");
@@ -32,23 +32,25 @@ public record WaitReason(String kind, String what) {
             new WaitReason("start", "others that are just being started");
     static final WaitReason SWITCHOVER = new WaitReason("switchover", "the end of the switchover");
 
-    static WaitReason stream(Endpoint storage) {
+    static WaitReason storageStream(Endpoint storage) {
         return new WaitReason("stream", "a free stream at storage " + storage);
     }
 
-    static WaitReason restore(Endpoint storage) {
+    static WaitReason restoreSlot(Endpoint storage) {
         return new WaitReason("restore", "other restores from storage " + storage);
     }
 
     /** Counts the jobs per reason, most frequent first. */
-    public static List<StatusView.Waiting> count(Stream<WaitReason> all) {
-        return all
+    public static List<StatusView.Waiting> count(Stream<WaitReason> reasons) {
+        return reasons
                 .collect(Collectors.groupingBy(reason -> reason, Collectors.counting()))
                 .entrySet()
                 .stream()
                 .map(one ->
                         new StatusView.Waiting(
-                                one.getKey().kind, one.getKey().what, one.getValue().intValue()))
+                                one.getKey().kind,
+                                one.getKey().description,
+                                one.getValue().intValue()))
                 .sorted(
                         Comparator.comparingInt(StatusView.Waiting::jobs)
                                 .reversed()

@@ -24,25 +24,25 @@ import org.slf4j.LoggerFactory;
  */
 final class MethodPackageMirror {
     private static final Logger LOG = LoggerFactory.getLogger(MethodPackageMirror.class);
-    private static final Duration PROOF = Duration.ofDays(1);
+    private static final Duration VERIFY_INTERVAL = Duration.ofDays(1);
 
     /** Longer than a request can wait for approval, or a returned site for reconciliation. */
-    private static final Duration GRACE = Duration.ofDays(30);
+    private static final Duration UNREFERENCED_TTL = Duration.ofDays(30);
 
-    private final PackageFileStore folder;
-    private final Supplier<List<MethodApi>> others;
+    private final PackageFileStore fileStore;
+    private final Supplier<List<MethodApi>> otherNodes;
     private final InstantSource clock;
-    private Instant proved = Instant.EPOCH;
+    private Instant lastVerified = Instant.EPOCH;
 
     /** @param otherNodes the reachable nodes that store packages */
-    MethodPackageMirror(Path folder, Supplier<List<MethodApi>> others, InstantSource clock) {
-        this.folder = new PackageFileStore(folder);
-        this.others = others;
+    MethodPackageMirror(Path folder, Supplier<List<MethodApi>> otherNodes, InstantSource clock) {
+        this.fileStore = new PackageFileStore(folder);
+        this.otherNodes = otherNodes;
         this.clock = clock;
     }
 
-    PackageFileStore folder() {
-        return folder;
+    PackageFileStore fileStore() {
+        return fileStore;
     }
 
     /**
@@ -50,50 +50,50 @@ final class MethodPackageMirror {
      *
      * @return whether all packages are now present
      */
-    boolean level(List<MethodRollout.Item> named) throws IOException {
+    boolean synchronize(List<MethodRollout.Item> referenced) throws IOException {
         Instant now = clock.instant();
-        if (Duration.between(proved, now).abs().compareTo(PROOF) > 0) {
-            proved = now;
+        if (Duration.between(lastVerified, now).abs().compareTo(VERIFY_INTERVAL) > 0) {
+            lastVerified = now;
             Set<String> digests =
-                    named.stream().map(MethodRollout.Item::sha256).collect(Collectors.toSet());
-            folder.retain(digests, now, GRACE);
+                    referenced.stream().map(MethodRollout.Item::sha256).collect(Collectors.toSet());
+            fileStore.retain(digests, now, UNREFERENCED_TTL);
             for (String sha256 : digests) {
-                prove(sha256);
+                verify(sha256);
             }
         }
         boolean complete = true;
-        for (MethodRollout.Item item : named) {
-            complete &= file(item).isPresent();
+        for (MethodRollout.Item item : referenced) {
+            complete &= getOrFetch(item).isPresent();
         }
         return complete;
     }
 
     /** Removes this copy of a package if it is damaged. */
-    void prove(String sha256) throws IOException {
-        if (folder.has(sha256) && !folder.proves(sha256)) {
+    void verify(String sha256) throws IOException {
+        if (fileStore.has(sha256) && !fileStore.proves(sha256)) {
             LOG.warn("Package {} was damaged here, and is fetched again", sha256);
         }
     }
 
     /** Returns a package's file, fetching it if necessary; empty if no reachable node has it. */
-    Optional<Path> file(MethodRollout.Item item) {
-        if (!folder.has(item.sha256())) {
-            for (MethodApi node : others.get()) {
+    Optional<Path> getOrFetch(MethodRollout.Item item) {
+        if (!fileStore.has(item.sha256())) {
+            for (MethodApi node : otherNodes.get()) {
                 if (fetch(node, item)) {
                     break;
                 }
             }
         }
-        return Optional.of(item.sha256()).filter(folder::has).map(folder::file);
+        return Optional.of(item.sha256()).filter(fileStore::has).map(fileStore::file);
     }
 
     private boolean fetch(MethodApi node, MethodRollout.Item item) {
         try {
-            long offset = folder.receive(item.sha256(), item.bytes(), 0, new byte[0]);
+            long offset = fileStore.receive(item.sha256(), item.bytes(), 0, new byte[0]);
             while (offset < item.bytes()) {
                 MethodApi.Part part = node.packagePart(new MethodApi.PartAt(item.sha256(), offset));
                 byte[] content = Base64.getDecoder().decode(String.valueOf(part.content()));
-                long next = folder.receive(item.sha256(), item.bytes(), offset, content);
+                long next = fileStore.receive(item.sha256(), item.bytes(), offset, content);
                 if (next <= offset) {
                     return false;
                 }

@@ -75,31 +75,31 @@ import org.slf4j.LoggerFactory;
  */
 public final class MethodPushService implements MethodApi, JobRunner.Preparation, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MethodPushService.class);
-    private static final Duration ROUND = Duration.ofSeconds(2);
-    private static final Duration CALM = Duration.ofSeconds(30);
-    private static final Duration EVERY = Duration.ofHours(1);
-    private static final Duration SOON = Duration.ofMinutes(1);
-    private static final Duration TO_ANSWER = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration CHECK_INTERVAL = Duration.ofHours(1);
+    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
+    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
     /** Long, because the agent unpacks up to 1 GB when it receives the last part. */
-    private static final Duration TO_INSTALL = Duration.ofMinutes(2);
+    private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(2);
 
-    private static final int AT_ONCE = 16;
+    private static final int MAX_CONCURRENT_CHECKS = 16;
 
     /** The other nodes, as this one sees them now. */
     public interface Peers {
         /** Returns the other reachable nodes that store packages. */
-        List<MethodApi> others();
+        List<MethodApi> otherNodes();
 
         /** Whether this node is responsible for the agents of its site. */
-        boolean looksAfterAgents();
+        boolean managesAgents();
     }
 
     /** An agent's last check, with the statements' digest and the client's version at that time. */
-    private record LastRound(String digest, long clientVersion, Instant at, Duration pause) {
+    private record LastRound(String digest, long clientVersion, Instant at, Duration recheckDelay) {
         /** Uses the absolute difference, so that setting the clock back does not delay a check. */
-        boolean isOld(Instant now) {
-            return Duration.between(at, now).abs().compareTo(pause) >= 0;
+        boolean isDue(Instant now) {
+            return Duration.between(at, now).abs().compareTo(recheckDelay) >= 0;
         }
     }
 
@@ -107,50 +107,50 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     private final String node;
     private final Site site;
-    private final String location;
-    private final Supplier<ClusterState> record;
-    private final NodeRpcClients peers;
-    private final Peers fellows;
+    private final String repositoryLocation;
+    private final Supplier<ClusterState> clusterState;
+    private final NodeRpcClients rpcClients;
+    private final Peers peers;
     private final InstantSource clock;
-    private final MethodPackageMirror packages;
-    private final Map<UUID, LastRound> visits = new ConcurrentHashMap<>();
-    private final Set<UUID> visiting = ConcurrentHashMap.newKeySet();
+    private final MethodPackageMirror mirror;
+    private final Map<UUID, LastRound> lastRoundByClient = new ConcurrentHashMap<>();
+    private final Set<UUID> clientsInProgress = ConcurrentHashMap.newKeySet();
     private final Map<Key, Check> checks = new ConcurrentHashMap<>();
     private final Map<Key, Check> failures = new ConcurrentHashMap<>();
-    private final Map<UUID, Lock> turns = new ConcurrentHashMap<>();
-    private final Semaphore dialling = new Semaphore(AT_ONCE);
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Map<UUID, Lock> locksByClient = new ConcurrentHashMap<>();
+    private final Semaphore checkPermits = new Semaphore(MAX_CONCURRENT_CHECKS);
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /** Creates the service of one node, which stores packages in the folder that the MBR names. */
     public MethodPushService(
             NodeConfig config,
             Mbr mbr,
-            Supplier<ClusterState> record,
-            NodeRpcClients peers,
-            Peers fellows,
+            Supplier<ClusterState> clusterState,
+            NodeRpcClients rpcClients,
+            Peers peers,
             InstantSource clock) {
         this.node = config.node();
         this.site = config.site();
-        this.location = "nodes:" + mbr.methodFolder();
-        this.record = record;
+        this.repositoryLocation = "nodes:" + mbr.methodFolder();
+        this.clusterState = clusterState;
+        this.rpcClients = rpcClients;
         this.peers = peers;
-        this.fellows = fellows;
         this.clock = clock;
-        this.packages =
+        this.mirror =
                 new MethodPackageMirror(
-                        config.data().resolve(mbr.methodFolder()), fellows::others, clock);
+                        config.data().resolve(mbr.methodFolder()), peers::otherNodes, clock);
     }
 
     /** Returns the built-in methods and those that can be pushed to an agent. */
-    public static Set<String> available(ClusterState state) {
+    public static Set<String> availableMethods(ClusterState state) {
         Set<String> names = new HashSet<>(Source.BUILT_IN);
-        names.addAll(packaged(state));
+        names.addAll(packagedMethods(state));
         return names;
     }
 
     /** The methods that come as packages. Each takes the place of a built-in one of its name. */
-    public static List<String> packaged(ClusterState state) {
-        return MethodStatements.in(state).rollouts().values().stream()
+    public static List<String> packagedMethods(ClusterState state) {
+        return MethodStatements.from(state).rollouts().values().stream()
                 .filter(rollout -> rollout.current().isPresent() || rollout.next().isPresent())
                 .map(rollout -> rollout.name())
                 .toList();
@@ -161,17 +161,17 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
      * since other nodes' results may be stale.
      */
     public List<Check> failures() {
-        if (failures.isEmpty() || !fellows.looksAfterAgents()) {
+        if (failures.isEmpty() || !peers.managesAgents()) {
             return List.of();
         }
-        StateQueries lookup = StateQueries.in(record.get());
-        Set<String> methods = MethodStatements.in(lookup.state()).rollouts().keySet();
+        StateQueries queries = StateQueries.of(clusterState.get());
+        Set<String> methods = MethodStatements.from(queries.state()).rollouts().keySet();
         failures.keySet()
                 .removeIf(key ->
                         !methods.contains(key.method())
-                                || lookup.client(key.client())
+                                || queries.client(key.client())
                                         .filter(c -> !c.view().retired())
-                                        .flatMap(this::address)
+                                        .flatMap(this::agentAddress)
                                         .isEmpty());
         return failures.values().stream()
                 .sorted(Comparator.comparing(Check::method).thenComparing(Check::client))
@@ -181,30 +181,32 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     // Pushing to one agent
 
     private MethodPusher.Result push(
-            Client client, Endpoint address, String method, MethodStatements said)
+            Client client, Endpoint address, String method, MethodStatements statements)
             throws InterruptedException {
         MethodPusher.Agent agent =
                 new MethodPusher.Agent() {
                     @Override
                     public QueryReply query(QueryRequest.Builder request) {
-                        return peers.agent(address, client.id(), TO_ANSWER)
-                                .query(request.setContext(peers.context()).build());
+                        return rpcClients
+                                .agent(address, client.id(), QUERY_TIMEOUT)
+                                .query(request.setContext(rpcClients.context()).build());
                     }
 
                     @Override
                     public PushReply push(PushRequest.Builder request) {
-                        return peers.agent(address, client.id(), TO_INSTALL)
-                                .push(request.setContext(peers.context()).build());
+                        return rpcClients
+                                .agent(address, client.id(), INSTALL_TIMEOUT)
+                                .push(request.setContext(rpcClients.context()).build());
                     }
                 };
         // One push per client at a time: a second would send the same bytes, or find the agent
         // restarting.
-        Lock turn = turns.computeIfAbsent(client.id(), _ -> new ReentrantLock());
-        while (!turn.tryLock(1, TimeUnit.SECONDS)) {
+        Lock lock = locksByClient.computeIfAbsent(client.id(), _ -> new ReentrantLock());
+        while (!lock.tryLock(1, TimeUnit.SECONDS)) {
             if (Context.current().isCancelled()) {
                 return new MethodPusher.Result(
                         Optional.empty(),
-                        Optional.of(MethodPusher.STOPPED),
+                        Optional.of(MethodPusher.STOPPED_MESSAGE),
                         true,
                         List.of(),
                         List.of());
@@ -213,28 +215,28 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         BooleanSupplier wanted =
                 () ->
                         !Context.current().isCancelled()
-                                && MethodStatements.in(record.get())
+                                && MethodStatements.from(clusterState.get())
                                         .rollout(method)
-                                        .equals(said.rollout(method));
+                                        .equals(statements.rollout(method));
         try {
-            return noted(
+            return recordResult(
                     client,
                     method,
-                    said,
-                    new MethodPusher(agent, client.id(), method, said, packages, wanted).run());
+                    statements,
+                    new MethodPusher(agent, client.id(), method, statements, mirror, wanted).run());
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 
-    private MethodPusher.Result noted(
-            Client client, String method, MethodStatements said, MethodPusher.Result result) {
+    private MethodPusher.Result recordResult(
+            Client client, String method, MethodStatements statements, MethodPusher.Result result) {
         Key key = new Key(client.id(), method);
-        Check now = check(client, method, result, List.of());
-        Check before = said.rollouts().containsKey(method) ? checks.put(key, now) : null;
+        Check now = toCheck(client, method, result, List.of());
+        Check before = statements.rollouts().containsKey(method) ? checks.put(key, now) : null;
         if (now.problem() == null) {
             failures.remove(key);
-        } else if (!result.passing() && said.rollouts().containsKey(method)) {
+        } else if (!result.retryable() && statements.rollouts().containsKey(method)) {
             failures.put(key, now);
         }
         if (result.steps().size() > 1) {
@@ -246,7 +248,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return result;
     }
 
-    private Check check(
+    private Check toCheck(
             Client client, String method, MethodPusher.Result result, List<String> steps) {
         return new Check(
                 client.view().name(),
@@ -259,9 +261,9 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     }
 
     /** The agent's own upgrade comes first, because its methods may need the new version. */
-    private static List<String> inOrder(List<String> methods, MethodStatements said) {
+    private static List<String> withAgentFirst(List<String> methods, MethodStatements statements) {
         return Stream.concat(
-                        Stream.of(PackageManifest.AGENT).filter(said.rollouts()::containsKey),
+                        Stream.of(PackageManifest.AGENT).filter(statements.rollouts()::containsKey),
                         methods.stream())
                 .distinct()
                 .toList();
@@ -269,9 +271,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     /** Pushes the methods that a client needs or already has. An unreachable agent is dialled only once. */
     private Map<String, MethodPusher.Result> pushAll(
-            Client client, Endpoint address, MethodStatements said) throws InterruptedException {
+            Client client, Endpoint address, MethodStatements statements)
+            throws InterruptedException {
         Map<String, MethodPusher.Result> results = new LinkedHashMap<>();
-        Deque<String> left = new ArrayDeque<>(inOrder(client.view().methods(), said));
+        Deque<String> left = new ArrayDeque<>(withAgentFirst(client.view().methods(), statements));
         while (!left.isEmpty()) {
             String method = left.removeFirst();
             if (!results.containsKey(method)) {
@@ -279,15 +282,17 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                         results.values().stream().filter(r -> r.steps().isEmpty()).findFirst();
                 MethodPusher.Result result =
                         silence.isPresent()
-                                ? noted(client, method, said, silence.get())
-                                : push(client, address, method, said);
+                                ? recordResult(client, method, statements, silence.get())
+                                : push(client, address, method, statements);
                 results.put(method, result);
-                result.installed().stream().filter(said.rollouts()::containsKey).forEach(left::add);
+                result.installed().stream()
+                        .filter(statements.rollouts()::containsKey)
+                        .forEach(left::add);
             }
         }
-        if (results.values().stream().noneMatch(MethodPusher.Result::passing)) {
+        if (results.values().stream().noneMatch(MethodPusher.Result::retryable)) {
             // Clear the failures of methods that the client no longer needs or has.
-            said.rollouts().keySet().stream()
+            statements.rollouts().keySet().stream()
                     .filter(method -> !results.containsKey(method))
                     .forEach(method -> failures.remove(new Key(client.id(), method)));
         }
@@ -303,18 +308,18 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     @Override
     public void prepare(JobRecord job, Consumer<LogLine> log)
             throws RemoteException, InterruptedException {
-        MethodStatements said = MethodStatements.in(record.get());
-        StateQueries lookup = StateQueries.in(record.get());
-        Optional<Client> client = lookup.client(job.client()).filter(c -> !c.view().isDevice());
-        if (said.all().isEmpty() || client.isEmpty()) {
+        MethodStatements statements = MethodStatements.from(clusterState.get());
+        StateQueries queries = StateQueries.of(clusterState.get());
+        Optional<Client> client = queries.client(job.client()).filter(c -> !c.view().isDevice());
+        if (statements.all().isEmpty() || client.isEmpty()) {
             return;
         }
         Job.Pair pair = job.job().pairs().getFirst();
         Identifier own = job.isBackup() ? pair.input() : pair.output();
-        for (String method : inOrder(Source.methodsOf(own), said)) {
+        for (String method : withAgentFirst(Source.methodsOf(own), statements)) {
             MethodPusher.Result result =
-                    push(client.get(), JobPlanner.agentOf(lookup, job), method, said);
-            if (!said.rollouts().containsKey(method)) {
+                    push(client.get(), JobPlanner.agentOf(queries, job), method, statements);
+            if (!statements.rollouts().containsKey(method)) {
                 continue; // there is no package to push; the job reports any problem
             }
             result.steps().forEach(step -> log.accept(line(LogLine.Level.INFO, step)));
@@ -324,7 +329,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             String problem = "Method " + method + ": " + result.problem().get();
             if (result.version().isPresent() || method.equals(PackageManifest.AGENT)) {
                 log.accept(line(LogLine.Level.WARNING, problem));
-            } else if (result.passing()) {
+            } else if (result.retryable()) {
                 throw new RemoteException.Unavailable(problem, null);
             } else if (Source.several(own).size() > 1) {
                 log.accept(line(LogLine.Level.WARNING, problem));
@@ -344,18 +349,20 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     /** Starts maintaining this node's packages and the agents of its site. */
     public void start(IdleBackoff backoff) {
         if (site != Site.WITNESS) {
-            every(backoff, () -> packages.level(MethodStatements.in(record.get()).packages()));
-            every(backoff, this::round);
+            runPeriodically(
+                    backoff,
+                    () -> mirror.synchronize(MethodStatements.from(clusterState.get()).packages()));
+            runPeriodically(backoff, this::checkDueAgents);
         }
     }
 
-    private void every(IdleBackoff backoff, Callable<?> round) {
-        threads.execute(() -> {
+    private void runPeriodically(IdleBackoff backoff, Callable<?> task) {
+        executor.execute(() -> {
             while (true) {
                 try {
-                    backoff.rest(ROUND, CALM);
-                    if (record.get().isSeeded()) {
-                        round.call();
+                    backoff.sleep(POLL_INTERVAL, IDLE_POLL_INTERVAL);
+                    if (clusterState.get().isSeeded()) {
+                        task.call();
                     }
                 } catch (InterruptedException e) {
                     return;
@@ -367,58 +374,62 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     }
 
     /** Starts a check of each agent that is due, and returns the started checks. */
-    List<Future<?>> round() {
-        ClusterState state = record.get();
-        MethodStatements said = MethodStatements.in(state);
-        if (said.all().isEmpty() || !fellows.looksAfterAgents()) {
+    List<Future<?>> checkDueAgents() {
+        ClusterState state = clusterState.get();
+        MethodStatements statements = MethodStatements.from(state);
+        if (statements.all().isEmpty() || !peers.managesAgents()) {
             // Recheck all agents when this node becomes responsible again.
-            visits.clear();
+            lastRoundByClient.clear();
             failures.clear();
             return List.of();
         }
-        visits.keySet().removeIf(id -> state.resource(id).isEmpty());
-        StateQueries lookup = StateQueries.in(state);
+        lastRoundByClient.keySet().removeIf(id -> state.resource(id).isEmpty());
+        StateQueries queries = StateQueries.of(state);
         List<Future<?>> begun = new ArrayList<>();
-        for (Client client : lookup.clients()) {
+        for (Client client : queries.clients()) {
             long version = state.resource(client.id()).orElseThrow().version();
-            LastRound last = visits.get(client.id());
+            LastRound last = lastRoundByClient.get(client.id());
             boolean due =
                     last == null
-                            || !last.digest().equals(said.digest())
+                            || !last.digest().equals(statements.digest())
                             || last.clientVersion() != version
-                            || last.isOld(clock.instant());
+                            || last.isDue(clock.instant());
             Optional<Endpoint> address =
-                    address(client).filter(_ -> due && !client.view().retired());
-            if (address.isPresent() && visiting.add(client.id())) {
-                begun.add(threads.submit(() -> visit(client, address.get(), version)));
+                    agentAddress(client).filter(_ -> due && !client.view().retired());
+            if (address.isPresent() && clientsInProgress.add(client.id())) {
+                begun.add(executor.submit(() -> checkAgent(client, address.get(), version)));
             }
         }
         return begun;
     }
 
     /** Returns the address of a client's agent at this site; empty for devices, which take no packages. */
-    private Optional<Endpoint> address(Client client) {
-        boolean standIn = site == Site.DR && !StateQueries.in(record.get()).isSurvivor(client);
+    private Optional<Endpoint> agentAddress(Client client) {
+        boolean standIn =
+                site == Site.DR && !StateQueries.of(clusterState.get()).isSurvivor(client);
         return (standIn ? client.view().drAddress() : Optional.of(client.view().address()))
                 .filter(_ -> site != Site.WITNESS && !client.view().isDevice());
     }
 
-    private void visit(Client client, Endpoint address, long version) {
+    private void checkAgent(Client client, Endpoint address, long version) {
         try {
-            dialling.acquire();
+            checkPermits.acquire();
             try {
-                MethodStatements said =
-                        MethodStatements.in(record.get()); // reread: the wait may have been long
-                visits.put(
-                        client.id(), new LastRound(said.digest(), version, clock.instant(), SOON));
-                if (pushAll(client, address, said).values().stream()
-                        .noneMatch(MethodPusher.Result::passing)) {
-                    visits.put(
+                MethodStatements statements =
+                        MethodStatements.from(
+                                clusterState.get()); // reread: the wait may have been long
+                lastRoundByClient.put(
+                        client.id(),
+                        new LastRound(statements.digest(), version, clock.instant(), RETRY_DELAY));
+                if (pushAll(client, address, statements).values().stream()
+                        .noneMatch(MethodPusher.Result::retryable)) {
+                    lastRoundByClient.put(
                             client.id(),
-                            new LastRound(said.digest(), version, clock.instant(), EVERY));
+                            new LastRound(
+                                    statements.digest(), version, clock.instant(), CHECK_INTERVAL));
                 }
             } finally {
-                dialling.release();
+                checkPermits.release();
             }
         } catch (InterruptedException e) {
             // The service was closed.
@@ -428,7 +439,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                     client.view().name(),
                     e.toString());
         } finally {
-            visiting.remove(client.id());
+            clientsInProgress.remove(client.id());
         }
     }
 
@@ -436,16 +447,16 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     @Override
     public Repository methods(@Nullable String name) {
-        StateQueries lookup = StateQueries.in(record.get());
+        StateQueries queries = StateQueries.of(clusterState.get());
         checks.keySet()
                 .removeIf(key ->
-                        lookup.client(key.client()).filter(c -> !c.view().retired()).isEmpty());
+                        queries.client(key.client()).filter(c -> !c.view().retired()).isEmpty());
         return new Repository(
                 node,
-                location,
-                MethodStatements.in(lookup.state()).packages().stream()
+                repositoryLocation,
+                MethodStatements.from(queries.state()).packages().stream()
                         .map(MethodRollout.Item::sha256)
-                        .filter(packages.folder()::has)
+                        .filter(mirror.fileStore()::has)
                         .toList(),
                 checks.values().stream()
                         .filter(c -> name == null ? c.problem() != null : c.method().equals(name))
@@ -454,7 +465,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     @Override
     public Part packagePart(PartAt place) {
-        Path file = packages.folder().file(place.sha256());
+        Path file = mirror.fileStore().file(place.sha256());
         try {
             String content =
                     Base64.getEncoder().encodeToString(PackageFileStore.part(file, place.offset()));
@@ -471,11 +482,12 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     public Received uploadPackage(Part part) {
         try {
             if (part.offset() == 0) {
-                packages.prove(part.sha256());
+                mirror.verify(part.sha256());
             }
             byte[] content = Base64.getDecoder().decode(part.content());
             return new Received(
-                    packages.folder().receive(part.sha256(), part.bytes(), part.offset(), content));
+                    mirror.fileStore()
+                            .receive(part.sha256(), part.bytes(), part.offset(), content));
         } catch (IllegalArgumentException | StoreException.Corrupt e) {
             throw new ApiException(
                     ApiException.Kind.USAGE,
@@ -491,10 +503,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     @Override
     public List<Check> pushMethods(Push push) {
-        Client client = StateQueries.in(record.get()).client(push.client());
-        MethodStatements said = MethodStatements.in(record.get());
+        Client client = StateQueries.of(clusterState.get()).client(push.client());
+        MethodStatements statements = MethodStatements.from(clusterState.get());
         Endpoint address =
-                address(client)
+                agentAddress(client)
                         .orElseThrow(() ->
                                 new ApiException(
                                         ApiException.Kind.REFUSED,
@@ -504,7 +516,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                                                 + site.word(),
                                         "See: holdfast client list"));
         String name = push.name();
-        if (name != null && !said.rollouts().containsKey(name)) {
+        if (name != null && !statements.rollouts().containsKey(name)) {
             throw new ApiException(
                     ApiException.Kind.NOT_FOUND,
                     "Node "
@@ -516,11 +528,11 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         }
         try {
             return (name == null
-                            ? pushAll(client, address, said)
-                            : Map.of(name, push(client, address, name, said)))
+                            ? pushAll(client, address, statements)
+                            : Map.of(name, push(client, address, name, statements)))
                     .entrySet().stream()
                             .map(one ->
-                                    check(
+                                    toCheck(
                                             client,
                                             one.getKey(),
                                             one.getValue(),
@@ -535,6 +547,6 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
 
     @Override
     public void close() {
-        threads.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -36,11 +36,11 @@ import java.util.stream.Stream;
  */
 final class MethodPusher {
     /** Allows for the old agent to stop, and for the new one to start, or to fail and roll back. */
-    private static final Duration RESTART = Duration.ofMinutes(3);
+    private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(3);
 
-    private static final Duration PAUSE = Duration.ofMillis(300);
-    private static final int MOST_INSTALLED = 100;
-    static final String STOPPED =
+    private static final Duration RESTART_POLL_INTERVAL = Duration.ofMillis(300);
+    private static final int MAX_INSTALLED_PACKAGES = 100;
+    static final String STOPPED_MESSAGE =
             "The push was stopped: its job has ended, or the method has changed";
 
     /** The two calls of the protocol, to one agent. Both throw {@link StatusRuntimeException}. */
@@ -61,7 +61,7 @@ final class MethodPusher {
     record Result(
             Optional<String> version,
             Optional<String> problem,
-            boolean passing,
+            boolean retryable,
             List<String> steps,
             List<String> installed) {}
 
@@ -69,11 +69,11 @@ final class MethodPusher {
     private final String client;
     private final MethodStatements statements;
     private final MethodRollout rollout;
-    private final MethodPackageMirror packages;
-    private final BooleanSupplier wanted;
+    private final MethodPackageMirror mirror;
+    private final BooleanSupplier stillWanted;
     private final List<String> steps = new ArrayList<>();
-    private final List<String> refused = new ArrayList<>();
-    private QueryReply has = QueryReply.getDefaultInstance();
+    private final List<String> statementRejections = new ArrayList<>();
+    private QueryReply lastReply = QueryReply.getDefaultInstance();
 
     /** @param stillWanted checked before each part and each wait; the run ends when it returns false */
     MethodPusher(
@@ -81,30 +81,30 @@ final class MethodPusher {
             UUID client,
             String method,
             MethodStatements statements,
-            MethodPackageMirror packages,
-            BooleanSupplier wanted) {
-        this.wanted = wanted;
+            MethodPackageMirror mirror,
+            BooleanSupplier stillWanted) {
+        this.stillWanted = stillWanted;
         this.agent = agent;
         this.client = client.toString();
         this.statements = statements;
         this.rollout = statements.rollout(method);
-        this.packages = packages;
+        this.mirror = mirror;
     }
 
     Result run() throws InterruptedException {
         try {
-            ask();
-            steps.add("Asked for method " + rollout.name() + ": " + answer());
-            Optional<Release> due = due();
-            return due.isPresent() ? bring(due.get()) : result(refusal(), false);
+            queryAgent();
+            steps.add("Asked for method " + rollout.name() + ": " + describeInstalled());
+            Optional<Release> due = dueVersion();
+            return due.isPresent() ? install(due.get()) : result(statementRejection(), false);
         } catch (StatusRuntimeException e) {
-            if (!wanted.getAsBoolean()) {
-                return result(Optional.of(STOPPED), true);
+            if (!stillWanted.getAsBoolean()) {
+                return result(Optional.of(STOPPED_MESSAGE), true);
             }
-            RemoteException said = AgentReportTruncator.refusal(e);
+            RemoteException error = AgentReportTruncator.wrapError(e);
             return result(
-                    Optional.of(refusal().orElse(String.valueOf(said.getMessage()))),
-                    !(said instanceof RemoteException.Refused no)
+                    Optional.of(statementRejection().orElse(String.valueOf(error.getMessage()))),
+                    !(error instanceof RemoteException.Refused no)
                             || no.code() == ErrorDetail.Code.CORRUPT);
         } catch (IOException e) {
             return result(
@@ -113,13 +113,13 @@ final class MethodPusher {
     }
 
     /** Returns why the agent rejected an administrator's statement about this method or its vendors. */
-    private Optional<String> refusal() {
+    private Optional<String> statementRejection() {
         List<String> subjects =
                 Stream.concat(
                                 Stream.of(rollout.subject()),
                                 rollout.packages().stream().map(p -> "vendor " + p.vendor()))
                         .toList();
-        return refused.stream()
+        return statementRejections.stream()
                 .filter(why ->
                         subjects.stream()
                                 .map(SignedAdminStatement::subjectTag)
@@ -128,23 +128,27 @@ final class MethodPusher {
                 .map(AgentReportTruncator::quoted);
     }
 
-    private Optional<String> version() {
-        return Optional.of(has.getVersion())
-                .filter(_ -> has.getPresent())
+    private Optional<String> installedVersion() {
+        return Optional.of(lastReply.getVersion())
+                .filter(_ -> lastReply.getPresent())
                 .map(version -> LogSanitizer.of(version, 30));
     }
 
-    private String answer() {
-        return version().map(version -> "the agent has " + version).orElse("the agent lacks it");
+    private String describeInstalled() {
+        return installedVersion()
+                .map(version -> "the agent has " + version)
+                .orElse("the agent lacks it");
     }
 
-    private Optional<Release> due() {
-        return rollout.due(client, version().flatMap(Release::parse), has.getSha256());
+    private Optional<Release> dueVersion() {
+        return rollout.due(
+                client, installedVersion().flatMap(Release::parse), lastReply.getSha256());
     }
 
-    private Result result(Optional<String> problem, boolean passing) {
-        List<String> installed = has.getInstalledList().stream().limit(MOST_INSTALLED).toList();
-        return new Result(version(), problem, passing, List.copyOf(steps), installed);
+    private Result result(Optional<String> problem, boolean retryable) {
+        List<String> installed =
+                lastReply.getInstalledList().stream().limit(MAX_INSTALLED_PACKAGES).toList();
+        return new Result(installedVersion(), problem, retryable, List.copyOf(steps), installed);
     }
 
     private Result failed(String problem) {
@@ -152,32 +156,32 @@ final class MethodPusher {
     }
 
     /** Queries the agent, and sends the statements if its digest differs. They may make it remove a package. */
-    private void ask() throws InterruptedException {
-        has = agent.query(question());
-        if (!has.getPlatform().isEmpty()
-                && !has.getStatementsDigest().equals(statements.digest())) {
+    private void queryAgent() throws InterruptedException {
+        lastReply = agent.query(newQuery());
+        if (!lastReply.getPlatform().isEmpty()
+                && !lastReply.getStatementsDigest().equals(statements.digest())) {
             for (List<SignedAdminStatement> some :
                     Lists.partition(statements.all(), SignedAdminStatement.STATEMENTS_AT_ONCE)) {
-                has =
+                lastReply =
                         agent.query(
-                                question()
+                                newQuery()
                                         .addAllStatements(
                                                 Lists.transform(some, SignedAdminStatement::wire)));
-                has.getRefusedList().stream()
+                lastReply.getRefusedList().stream()
                         .limit(some.size())
-                        .map(AgentReportTruncator::line)
-                        .forEach(refused::add);
+                        .map(AgentReportTruncator::truncateLine)
+                        .forEach(statementRejections::add);
             }
         }
-        awaitRestart(has.getRestarts());
+        awaitRestart(lastReply.getRestarts());
     }
 
-    private QueryRequest.Builder question() {
+    private QueryRequest.Builder newQuery() {
         return QueryRequest.newBuilder().setMethod(rollout.name());
     }
 
-    private void requireWanted() {
-        if (!wanted.getAsBoolean()) {
+    private void checkNotCancelled() {
+        if (!stillWanted.getAsBoolean()) {
             throw Status.CANCELLED.asRuntimeException();
         }
     }
@@ -185,12 +189,12 @@ final class MethodPusher {
     private void awaitRestart(boolean restarts) throws InterruptedException {
         long began = System.nanoTime();
         for (boolean waits = restarts; waits; ) {
-            requireWanted();
-            Thread.sleep(PAUSE);
-            boolean late = System.nanoTime() - began > RESTART.toNanos();
+            checkNotCancelled();
+            Thread.sleep(RESTART_POLL_INTERVAL);
+            boolean late = System.nanoTime() - began > RESTART_TIMEOUT.toNanos();
             try {
-                has = agent.query(question());
-                waits = has.getRestarts() && !late;
+                lastReply = agent.query(newQuery());
+                waits = lastReply.getRestarts() && !late;
             } catch (StatusRuntimeException e) {
                 if (late) {
                     throw e;
@@ -199,24 +203,24 @@ final class MethodPusher {
         }
     }
 
-    private Result bring(Release version) throws InterruptedException, IOException {
+    private Result install(Release version) throws InterruptedException, IOException {
         String title = rollout.name() + " " + version;
-        if (has.getPlatform().isEmpty()) {
+        if (lastReply.getPlatform().isEmpty()) {
             return failed(
                     "Its agent is too old to take "
                             + title
                             + "; install a newer one manually, once");
         }
-        Optional<MethodRollout.Item> item = rollout.item(version, has.getPlatform());
+        Optional<MethodRollout.Item> item = rollout.item(version, lastReply.getPlatform());
         if (item.isEmpty()) {
             return failed(
                     "There is no package of "
                             + title
                             + " for "
-                            + LogSanitizer.of(has.getPlatform(), 40));
+                            + LogSanitizer.of(lastReply.getPlatform(), 40));
         }
-        if (!has.getWaiting().equals(item.get().sha256())) {
-            Optional<Path> file = packages.file(item.get());
+        if (!lastReply.getWaiting().equals(item.get().sha256())) {
+            Optional<Path> file = mirror.getOrFetch(item.get());
             if (file.isEmpty()) {
                 return failed(
                         "No node that answers has the package of "
@@ -233,19 +237,21 @@ final class MethodPusher {
                             + (reply.getRestarts() ? ", and is restarting" : ""));
             if (reply.getRestarts()) {
                 awaitRestart(true);
-                steps.add("Asked again: " + answer());
+                steps.add("Asked again: " + describeInstalled());
             } else {
-                has = agent.query(question());
+                lastReply = agent.query(newQuery());
             }
         }
-        if (due().isEmpty()) {
+        if (dueVersion().isEmpty()) {
             return result(Optional.empty(), false);
         }
-        if (!has.getFailure().isEmpty()) {
+        if (!lastReply.getFailure().isEmpty()) {
             return failed(
-                    title + " did not start. " + AgentReportTruncator.quoted(has.getFailure()));
+                    title
+                            + " did not start. "
+                            + AgentReportTruncator.quoted(lastReply.getFailure()));
         }
-        return has.getWaiting().isEmpty()
+        return lastReply.getWaiting().isEmpty()
                 ? failed("Its agent has acknowledged " + title + ", and does not use it")
                 : result(Optional.of(title + " starts when no job runs there"), true);
     }
@@ -255,7 +261,7 @@ final class MethodPusher {
         long parts = Math.ceilDiv(item.bytes(), PackageFileStore.PART_BYTES);
         try {
             for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
-                requireWanted();
+                checkNotCancelled();
                 long offset = Math.clamp(reply.getReceived(), 0, item.bytes());
                 reply =
                         agent.push(
@@ -272,7 +278,7 @@ final class MethodPusher {
             }
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
-                packages.prove(item.sha256());
+                mirror.verify(item.sha256());
             }
             throw e;
         }

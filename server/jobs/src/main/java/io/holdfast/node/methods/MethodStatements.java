@@ -20,14 +20,14 @@ import java.util.stream.Stream;
  */
 record MethodStatements(
         List<SignedAdminStatement> all, Map<String, MethodRollout> rollouts, String digest) {
-    private static final DerivedValueCache.Key<SignedAdminStatement> READ =
+    private static final DerivedValueCache.Key<SignedAdminStatement> CACHE_KEY =
             new DerivedValueCache.Key<>();
 
-    static MethodStatements in(ClusterState state) {
+    static MethodStatements from(ClusterState state) {
         List<SignedAdminStatement> all =
                 Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
                         .flatMap(type -> state.resources(type).stream())
-                        .flatMap(stored -> read(stored).stream())
+                        .flatMap(stored -> tryParse(stored).stream())
                         .toList();
         Map<String, MethodRollout> rollouts = new TreeMap<>();
         for (SignedAdminStatement one : all) {
@@ -39,10 +39,11 @@ record MethodStatements(
     }
 
     /** Skips an unparseable statement, so that one written by a later release does not stop jobs. */
-    private static Optional<SignedAdminStatement> read(VersionedResource stored) {
+    private static Optional<SignedAdminStatement> tryParse(VersionedResource stored) {
         try {
             return Optional.of(
-                    stored.derived().get(READ, () -> SignedAdminStatement.of(stored.resource())));
+                    stored.derived()
+                            .get(CACHE_KEY, () -> SignedAdminStatement.of(stored.resource())));
         } catch (FormatException e) {
             return Optional.empty();
         }

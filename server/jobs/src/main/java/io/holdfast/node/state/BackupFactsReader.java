@@ -23,7 +23,8 @@ public final class BackupFactsReader {
         BackupMarks.of(state, row.client())
                 .markOf(row)
                 .ifPresent(mark -> fields.put(BackupMark.FIELD, mark.word()));
-        List<String> unconfirmed = MachinesInService.of(state, row.client()).unconfirmed(row);
+        List<String> unconfirmed =
+                MachinesInService.of(state, row.client()).unconfirmedSources(row);
         if (!unconfirmed.isEmpty()) {
             fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
         }
@@ -45,7 +46,9 @@ public final class BackupFactsReader {
     public static boolean isUnconfirmed(ClusterState state, JobRecord job) {
         return job.row()
                 .filter(row ->
-                        !MachinesInService.of(state, row.client()).unconfirmed(row).isEmpty())
+                        !MachinesInService.of(state, row.client())
+                                .unconfirmedSources(row)
+                                .isEmpty())
                 .isPresent();
     }
 
@@ -57,7 +60,7 @@ public final class BackupFactsReader {
             return "ENDING";
         }
         Optional<JobRecord> job =
-                StateQueries.uuid(row.optional().getOrDefault("job", "")).flatMap(state::job);
+                StateQueries.parseUuid(row.optional().getOrDefault("job", "")).flatMap(state::job);
         if (job.isPresent() && state.lostPieces().contains(job.get().id())) {
             return "LOST";
         }

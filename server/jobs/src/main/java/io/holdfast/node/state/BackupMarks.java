@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param version the stored resource's version
  */
 public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, long version) {
-    private static final String NAME = "marks ";
+    private static final String NAME_PREFIX = "marks ";
 
     /** Bounds what a compromised agent can add to the cluster state. */
     private static final int MAX_SUSPECTS = 20;
@@ -40,7 +40,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
                     words.length > 2 ? words[2] : "");
         }
 
-        private String text() {
+        private String serialize() {
             return (timeMicros + " " + mark + " " + reason).strip();
         }
     }
@@ -53,31 +53,33 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     public static BackupMarks of(ClusterState state, UUID client) {
-        return state.resource(Resource.Type.OWNER_NOTE, NAME + client)
+        return state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client)
                 .map(BackupMarks::parse)
                 .orElseGet(() -> new BackupMarks(client, List.of(), StateCommand.NEW));
     }
 
     /** Returns the marks of each client that has any. */
     public static Stream<BackupMarks> all(ClusterState state) {
-        return state.resources(Resource.Type.OWNER_NOTE, NAME).stream().map(BackupMarks::parse);
+        return state.resources(Resource.Type.OWNER_NOTE, NAME_PREFIX).stream()
+                .map(BackupMarks::parse);
     }
 
     private static BackupMarks parse(VersionedResource note) {
         return new BackupMarks(
-                UUID.fromString(note.resource().name().substring(NAME.length())),
+                UUID.fromString(note.resource().name().substring(NAME_PREFIX.length())),
                 note.resource().info().entrySet().stream().map(MarkedBackup::parse).toList(),
                 note.version());
     }
 
     /** Returns the command that stores these marks. It is refused if they have changed since they were read. */
     public StateCommand toCommand() {
-        String name = NAME + client;
+        String name = NAME_PREFIX + client;
         Map<String, String> info =
                 entries.stream()
                         .collect(
                                 Collectors.toMap(
-                                        entry -> entry.piece().toString(), MarkedBackup::text));
+                                        entry -> entry.piece().toString(),
+                                        MarkedBackup::serialize));
         return new StateCommand.PutResource(
                 new Resource(
                         UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)),
@@ -92,7 +94,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     /** Returns the mark set directly on a backup, ignoring inherited ones. */
-    public Optional<MarkedBackup> on(UUID piece) {
+    public Optional<MarkedBackup> directMark(UUID piece) {
         return entries.stream().filter(entry -> entry.piece().equals(piece)).findFirst();
     }
 
@@ -116,7 +118,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     }
 
     /** Returns the marks that need an operator's attention, oldest first: all suspect ones, and the last mark if it is bad. */
-    public List<MarkedBackup> open() {
+    public List<MarkedBackup> unresolved() {
         return entries.stream()
                 .filter(entry ->
                         entry.mark() == BackupMark.SUSPECT
@@ -127,14 +129,14 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
 
     /** Adds a suspect mark, unless the backup already has a mark or counts as bad. */
     public BackupMarks withSuspect(UUID piece, long timeMicros, String reason) {
-        if (on(piece).isPresent()
+        if (directMark(piece).isPresent()
                 || inEffectAt(timeMicros)
                         .filter(entry -> entry.mark() == BackupMark.BAD)
                         .isPresent()) {
             return this;
         }
         List<MarkedBackup> next = new ArrayList<>(entries);
-        if (open().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
+        if (unresolved().size() >= MAX_SUSPECTS && !isCleanAt(timeMicros)) {
             // Drop the previous mark instead: the newest backup needs its own, so that clearing
             // others cannot clear it.
             inEffectAt(timeMicros).ifPresent(next::remove);
@@ -146,7 +148,7 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
     /** Adds an operator's mark. A bad mark also resolves the suspect marks that follow it; a good one does not. */
     public BackupMarks withJudgement(UUID piece, long timeMicros, boolean good) {
         List<MarkedBackup> next = new ArrayList<>(entries);
-        on(piece).ifPresent(next::remove);
+        directMark(piece).ifPresent(next::remove);
         if (!good) {
             entries.stream()
                     .filter(entry -> entry.timeMicros() > timeMicros)

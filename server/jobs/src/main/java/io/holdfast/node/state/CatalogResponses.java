@@ -26,30 +26,34 @@ import org.jspecify.annotations.Nullable;
  * @param failures the error of each server that did not respond
  * @param serverCount how many servers were queried
  */
-public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> silent, int asked) {
+public record CatalogResponses<T>(
+        List<T> found, Map<Endpoint, RemoteException> failures, int serverCount) {
     /** A query to the catalog server at an address. */
     @FunctionalInterface
     public interface Query<T> {
-        List<T> ask(Endpoint server) throws RemoteException;
+        List<T> execute(Endpoint server) throws RemoteException;
     }
 
     /** Queries each server in turn, continuing after failures. Blocks. */
-    public static <T> CatalogResponses<T> ask(List<Endpoint> servers, Query<T> question) {
+    public static <T> CatalogResponses<T> queryAll(List<Endpoint> servers, Query<T> query) {
         List<T> found = new ArrayList<>();
-        Map<Endpoint, RemoteException> silent = new LinkedHashMap<>();
+        Map<Endpoint, RemoteException> failures = new LinkedHashMap<>();
         for (Endpoint server : servers) {
             try {
-                found.addAll(question.ask(server));
+                found.addAll(query.execute(server));
             } catch (RemoteException e) {
-                silent.put(server, e);
+                failures.put(server, e);
             }
         }
-        return new CatalogResponses<>(List.copyOf(found), silent, servers.size());
+        return new CatalogResponses<>(List.copyOf(found), failures, servers.size());
     }
 
     /** Every piece that the catalogs of the active site list. */
-    public static CatalogResponses<CatalogPiece> pieces(NodeRpcClients peers, StateQueries record) {
-        return ask(active(record), server -> peers.catalog(server).listAll(CatalogFilter.all()));
+    public static CatalogResponses<CatalogPiece> pieces(
+            NodeRpcClients rpcClients, StateQueries queries) {
+        return queryAll(
+                activeServers(queries),
+                server -> rpcClients.catalog(server).listAll(CatalogFilter.all()));
     }
 
     /**
@@ -59,37 +63,41 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
      * @param batchSize a batch ends once it has at least this many pieces
      * @throws ApiException from the iterator, if no catalog responds
      */
-    public static Iterator<List<CatalogPiece>> piecesInParts(
-            NodeRpcClients peers, StateQueries record, int most) {
+    public static Iterator<List<CatalogPiece>> piecesInBatches(
+            NodeRpcClients rpcClients, StateQueries queries, int batchSize) {
         CatalogResponses<Long> counts =
-                ask(active(record), server -> List.of(peers.catalog(server).status().pieces()));
-        if (counts.answered().stream().mapToLong(Long::longValue).sum() <= most) {
-            return List.of(pieces(peers, record).answered()).iterator();
+                queryAll(
+                        activeServers(queries),
+                        server -> List.of(rpcClients.catalog(server).status().pieces()));
+        if (counts.requireAny().stream().mapToLong(Long::longValue).sum() <= batchSize) {
+            return List.of(pieces(rpcClients, queries).requireAny()).iterator();
         }
-        return inParts(
-                active(record),
-                record.clients().stream().map(StateQueries.Client::id).toList(),
+        return inBatches(
+                activeServers(queries),
+                queries.clients().stream().map(StateQueries.Client::id).toList(),
                 client ->
                         server ->
-                                peers.catalog(server).listAll(CatalogFilter.all().ofClient(client)),
-                most);
+                                rpcClients
+                                        .catalog(server)
+                                        .listAll(CatalogFilter.all().ofClient(client)),
+                batchSize);
     }
 
-    static <T> Iterator<List<T>> inParts(
+    static <T> Iterator<List<T>> inBatches(
             List<Endpoint> servers,
             List<UUID> clients,
-            Function<UUID, Query<T>> question,
-            int most) {
+            Function<UUID, Query<T>> query,
+            int batchSize) {
         List<Endpoint> answering = new ArrayList<>(servers);
         Iterator<UUID> left = clients.iterator();
         return new AbstractIterator<>() {
             @Override
             protected @Nullable List<T> computeNext() {
                 List<T> part = new ArrayList<>();
-                while (part.size() < most && left.hasNext()) {
-                    CatalogResponses<T> asked = ask(answering, question.apply(left.next()));
-                    part.addAll(asked.answered());
-                    answering.removeAll(asked.silent().keySet());
+                while (part.size() < batchSize && left.hasNext()) {
+                    CatalogResponses<T> asked = queryAll(answering, query.apply(left.next()));
+                    part.addAll(asked.requireAny());
+                    answering.removeAll(asked.failures().keySet());
                 }
                 return part.isEmpty() ? endOfData() : part;
             }
@@ -98,36 +106,40 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
 
     /** Looks up one piece in all catalogs of the active site, even if it has a tombstone. */
     public static CatalogResponses<CatalogPiece> piece(
-            NodeRpcClients peers, StateQueries record, UUID piece) {
-        return ask(active(record), server -> peers.catalog(server).get(piece).stream().toList());
+            NodeRpcClients rpcClients, StateQueries queries, UUID piece) {
+        return queryAll(
+                activeServers(queries),
+                server -> rpcClients.catalog(server).get(piece).stream().toList());
     }
 
     /** A query through the RPC client of one catalog server. */
     @FunctionalInterface
     public interface Call<T> {
-        List<T> ask(CatalogClient catalog) throws RemoteException;
+        List<T> execute(CatalogClient catalog) throws RemoteException;
     }
 
     /** Queries the passive site's catalogs; none if there is no such site, or it was declared lost. */
-    public static <T> CatalogResponses<T> passive(
-            NodeRpcClients peers, StateQueries record, Call<T> call) {
-        Site passive = record.state().epoch().site().peer();
-        boolean none = record.state().hasOneSite() || record.state().isAbandoned(passive);
-        return ask(
-                none ? List.of() : NodeRpcClients.at(record, record.catalogAddresses(), passive),
-                server -> call.ask(peers.catalog(server)));
+    public static <T> CatalogResponses<T> queryPassiveSite(
+            NodeRpcClients rpcClients, StateQueries queries, Call<T> call) {
+        Site passive = queries.state().epoch().site().peer();
+        boolean none = queries.state().hasOneSite() || queries.state().isAbandoned(passive);
+        return queryAll(
+                none
+                        ? List.of()
+                        : NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), passive),
+                server -> call.execute(rpcClients.catalog(server)));
     }
 
     /** The pieces of one client that the catalogs of the active site list. */
     public static CatalogResponses<CatalogPiece> pieces(
-            NodeRpcClients peers, StateQueries record, UUID client) {
-        return ask(
-                active(record),
-                server -> peers.catalog(server).listAll(CatalogFilter.all().ofClient(client)));
+            NodeRpcClients rpcClients, StateQueries queries, UUID client) {
+        return queryAll(
+                activeServers(queries),
+                server -> rpcClients.catalog(server).listAll(CatalogFilter.all().ofClient(client)));
     }
 
-    private static List<Endpoint> active(StateQueries record) {
-        return NodeRpcClients.catalogsAt(record, record.state().epoch().site());
+    private static List<Endpoint> activeServers(StateQueries queries) {
+        return NodeRpcClients.catalogsAt(queries, queries.state().epoch().site());
     }
 
     /**
@@ -135,17 +147,17 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
      *
      * @throws ApiException otherwise, naming each server that failed
      */
-    public List<T> whole() {
-        if (silent.isEmpty()) {
+    public List<T> requireAll() {
+        if (failures.isEmpty()) {
             return found;
         }
         boolean stale =
-                silent.values().stream()
+                failures.values().stream()
                         .anyMatch(e ->
                                 e instanceof RemoteException.Refused refused && refused.stale());
         throw new ApiException(
                 stale ? ApiException.Kind.STALE_EPOCH : ApiException.Kind.UNAVAILABLE,
-                silent.entrySet().stream()
+                failures.entrySet().stream()
                         .map(s ->
                                 "Catalog "
                                         + s.getKey()
@@ -160,7 +172,7 @@ public record CatalogResponses<T>(List<T> found, Map<Endpoint, RemoteException> 
      *
      * @throws ApiException if none did
      */
-    public List<T> answered() {
-        return silent.size() < asked ? found : whole();
+    public List<T> requireAny() {
+        return failures.size() < serverCount ? found : requireAll();
     }
 }

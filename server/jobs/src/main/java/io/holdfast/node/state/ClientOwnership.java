@@ -22,19 +22,21 @@ import java.util.stream.Collectors;
 /** Looks up the owners of a client, and the jobs that they have requested. Pure. */
 public final class ClientOwnership {
     /** Keys of values that are cached until the underlying resource or resource list changes. */
-    private static final DerivedValueCache.Key<OwnerResource> READ = new DerivedValueCache.Key<>();
-
-    private static final DerivedValueCache.Key<Boolean> ABLE = new DerivedValueCache.Key<>();
-    private static final DerivedValueCache.Key<Map<String, List<String>>> BY_PERSON =
+    private static final DerivedValueCache.Key<OwnerResource> PARSED_OWNER_KEY =
             new DerivedValueCache.Key<>();
-    private static final DerivedValueCache.Key<Map<String, List<UUID>>> BY_OWNER =
+
+    private static final DerivedValueCache.Key<Boolean> IS_OWNER_KEY =
+            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<String, List<String>>> OWNERS_BY_PERSON_KEY =
+            new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<Map<String, List<UUID>>> CLIENTS_BY_OWNER_KEY =
             new DerivedValueCache.Key<>();
 
     private ClientOwnership() {}
 
     /** The typed view of an owner's resource. */
     public static OwnerResource read(VersionedResource owner) {
-        return owner.derived().get(READ, () -> OwnerResource.of(owner.resource()));
+        return owner.derived().get(PARSED_OWNER_KEY, () -> OwnerResource.of(owner.resource()));
     }
 
     /** The resource of the owner that a client names. */
@@ -43,11 +45,11 @@ public final class ClientOwnership {
     }
 
     /** The names of the owners that each person acts for. */
-    public static Map<String, List<String>> byPerson(ClusterState state) {
+    public static Map<String, List<String>> ownersByPerson(ClusterState state) {
         var owners = state.resources(Resource.Type.OWNER);
         return owners.derived()
                 .get(
-                        BY_PERSON,
+                        OWNERS_BY_PERSON_KEY,
                         () -> {
                             Map<String, List<String>> all = new HashMap<>();
                             for (VersionedResource one : owners) {
@@ -66,7 +68,7 @@ public final class ClientOwnership {
         var clients = state.resources(Resource.Type.CLIENT);
         return clients.derived()
                 .get(
-                        BY_OWNER,
+                        CLIENTS_BY_OWNER_KEY,
                         () ->
                                 clients.stream()
                                         .map(VersionedResource::resource)
@@ -83,38 +85,40 @@ public final class ClientOwnership {
 
     /** The clients of all owners that a person acts for. */
     public static List<UUID> clientsOf(ClusterState state, String person) {
-        return byPerson(state).getOrDefault(person, List.of()).stream()
+        return ownersByPerson(state).getOrDefault(person, List.of()).stream()
                 .flatMap(owner -> clientsOfOwner(state, owner).stream())
                 .toList();
     }
 
     /** Returns queries for the current caller. For a data owner, they list only that person's clients. */
-    public static StateQueries seen(ClusterState state) {
-        StateQueries all = StateQueries.in(state);
+    public static StateQueries queriesForCaller(ClusterState state) {
+        StateQueries all = StateQueries.of(state);
         return Caller.current()
                 .filter(caller -> caller.rights().isOwner())
-                .map(owner -> all.only(clientsOf(state, owner.id())))
+                .map(owner -> all.restrictedTo(clientsOf(state, owner.id())))
                 .orElse(all);
     }
 
     /** The account of a person, if it is that of a data owner. */
-    public static Optional<Resource> account(ClusterState state, String person) {
+    public static Optional<Resource> ownerAccount(ClusterState state, String person) {
         return state.resource(Resource.Type.ACCOUNT, person)
                 .filter(account ->
                         account.derived()
-                                .get(ABLE, () -> UserAccount.of(account.resource()).isOwner()))
+                                .get(
+                                        IS_OWNER_KEY,
+                                        () -> UserAccount.of(account.resource()).isOwner()))
                 .map(VersionedResource::resource);
     }
 
     /** Returns an owner's people who have a portal account. */
-    public static List<String> people(ClusterState state, OwnerResource owner) {
+    public static List<String> portalUsers(ClusterState state, OwnerResource owner) {
         return owner.people().stream()
-                .filter(person -> account(state, person).isPresent())
+                .filter(person -> ownerAccount(state, person).isPresent())
                 .toList();
     }
 
     /** Returns a client's owner; empty if no owner of that name exists. */
-    public static Optional<OwnerResource> of(ClusterState state, Resource client) {
+    public static Optional<OwnerResource> ownerOf(ClusterState state, Resource client) {
         return resourceOf(state, client).map(ClientOwnership::read);
     }
 
@@ -124,7 +128,7 @@ public final class ClientOwnership {
                 && state.resource(client)
                         .map(VersionedResource::resource)
                         .filter(resource -> resource.type() == Resource.Type.CLIENT)
-                        .flatMap(resource -> of(state, resource))
+                        .flatMap(resource -> ownerOf(state, resource))
                         .filter(owner -> owner.people().contains(caller.id()))
                         .isPresent();
     }
@@ -144,24 +148,25 @@ public final class ClientOwnership {
     }
 
     /** Whether a data owner requested this job, or the job that it continues. */
-    public static boolean haveAsked(JobRecord job) {
-        return haveAsked(job.continues().orElse(job.id()), job.client());
+    public static boolean isOwnerJob(JobRecord job) {
+        return isOwnerJob(job.continues().orElse(job.id()), job.client());
     }
 
     /** Whether a job id was derived by {@link #jobId}; works before the job is opened. */
-    public static boolean haveAsked(UUID job, UUID client) {
+    public static boolean isOwnerJob(UUID job, UUID client) {
         return job.equals(jobId(job, client));
     }
 
     /** Returns the client whose data a job handles: for a restore, the client whose backup it reads. */
-    public static UUID sourceOf(JobRecord job) {
+    public static UUID sourceClientOf(JobRecord job) {
         return job.isRestore()
-                ? sourceOf(job.job().pairs().getFirst().input()).orElse(job.client())
+                ? sourceClientOf(job.job().pairs().getFirst().input()).orElse(job.client())
                 : job.client();
     }
 
     /** Returns the client whose backup a restore's input reads. Its id is the last segment of the storage path. */
-    public static Optional<UUID> sourceOf(Identifier input) {
-        return StateQueries.uuid(input.location().substring(input.location().lastIndexOf('/') + 1));
+    public static Optional<UUID> sourceClientOf(Identifier input) {
+        return StateQueries.parseUuid(
+                input.location().substring(input.location().lastIndexOf('/') + 1));
     }
 }

@@ -14,11 +14,11 @@ import java.util.UUID;
 public interface ClusterStateStore {
     UUID lineage();
 
-    void use(UUID newLineage);
+    void useLineage(UUID newLineage);
 
     ClusterState state();
 
-    boolean leads();
+    boolean isLeader();
 
     long appliedIndex();
 
@@ -26,7 +26,7 @@ public interface ClusterStateStore {
 
     CommittedWrite submit(StateCommand command, UUID operation);
 
-    void submitOnceLed(StateCommand command, UUID operation) throws InterruptedException;
+    void submitAfterElection(StateCommand command, UUID operation) throws InterruptedException;
 
     /** Writes a change of epoch, on condition that {@code parent} is still the epoch. */
     void changeEpoch(StateCommand.EpochChange change, Epoch parent, UUID operation);

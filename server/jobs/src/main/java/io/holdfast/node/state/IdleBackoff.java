@@ -15,47 +15,47 @@ import java.util.function.LongSupplier;
  */
 public final class IdleBackoff implements RaftHostEventListener {
     /** A node counts as idle after this long without activity. */
-    public static final Duration SETTLES = Duration.ofSeconds(30);
+    public static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final long maxPauseNanos;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition stirred = lock.newCondition();
-    private volatile long stirredAt;
+    private final Condition activity = lock.newCondition();
+    private volatile long lastActivityNanos;
 
     /** Starts in the busy state. The clock must be monotonic. */
-    public IdleBackoff(LongSupplier nanos, Timing timing) {
-        this.maxPauseNanos = timing.of(Timing.Wait.MAX_LOOP_PAUSE).toNanos();
-        this.nanos = nanos;
-        this.stirredAt = nanos.getAsLong();
+    public IdleBackoff(LongSupplier nanoClock, Timing timing) {
+        this.maxPauseNanos = timing.durationOf(Timing.Wait.MAX_LOOP_PAUSE).toNanos();
+        this.nanoClock = nanoClock;
+        this.lastActivityNanos = nanoClock.getAsLong();
     }
 
     /** Ends the idle state and wakes all loops that sleep in it. Does not block. */
-    public void stir() {
+    public void recordActivity() {
         lock.lock();
         try {
-            stirredAt = nanos.getAsLong();
-            stirred.signalAll();
+            lastActivityNanos = nanoClock.getAsLong();
+            activity.signalAll();
         } finally {
             lock.unlock();
         }
     }
 
-    public boolean isCalm() {
-        return nanos.getAsLong() - stirredAt >= SETTLES.toNanos();
+    public boolean isIdle() {
+        return nanoClock.getAsLong() - lastActivityNanos >= IDLE_TIMEOUT.toNanos();
     }
 
     /** Pauses a loop between two rounds. An idle pause ends early on the next activity. */
-    public void rest(Duration busy, Duration calm) throws InterruptedException {
-        if (!isCalm()) {
-            Thread.sleep(Duration.ofNanos(Math.min(busy.toNanos(), maxPauseNanos)));
+    public void sleep(Duration busyPause, Duration idlePause) throws InterruptedException {
+        if (!isIdle()) {
+            Thread.sleep(Duration.ofNanos(Math.min(busyPause.toNanos(), maxPauseNanos)));
             return;
         }
         lock.lockInterruptibly();
         try {
-            long left = Math.min(calm.toNanos(), maxPauseNanos);
-            while (left > 0 && isCalm()) {
-                left = stirred.awaitNanos(left);
+            long left = Math.min(idlePause.toNanos(), maxPauseNanos);
+            while (left > 0 && isIdle()) {
+                left = activity.awaitNanos(left);
             }
         } finally {
             lock.unlock();
@@ -64,16 +64,16 @@ public final class IdleBackoff implements RaftHostEventListener {
 
     @Override
     public void applied(UUID lineage, long term, long index, ClusterState state) {
-        stir();
+        recordActivity();
     }
 
     @Override
     public void leaderReady(UUID lineage, long term) {
-        stir();
+        recordActivity();
     }
 
     @Override
     public void notLeader(UUID lineage) {
-        stir();
+        recordActivity();
     }
 }

@@ -37,12 +37,12 @@ import java.util.stream.Stream;
  */
 public record MachinesInService(
         UUID client, List<MachinesInService.Change> changes, Set<String> replicated, long version) {
-    public static final String NAME = "machines ";
+    public static final String NAME_PREFIX = "machines ";
 
-    private static final String REPLICATED = "replicated";
+    private static final String REPLICATED_KEY = "replicated";
 
     /** The field of the note with the changes, one per line. */
-    public static final String CHANGES = "changes";
+    public static final String CHANGES_KEY = "changes";
 
     /**
      * A machine's entry into service for a source and all below it. Times are epoch microseconds.
@@ -57,7 +57,7 @@ public record MachinesInService(
             return new Change(times.getFirst(), times.getLast(), Site.valueOf(words[1]), words[2]);
         }
 
-        private String text() {
+        private String serialize() {
             return fromMicros + "," + knownMicros + " " + machine.name() + " " + source;
         }
     }
@@ -68,28 +68,29 @@ public record MachinesInService(
     }
 
     public static MachinesInService of(ClusterState state, UUID client) {
-        Optional<VersionedResource> note = state.resource(Resource.Type.OWNER_NOTE, NAME + client);
+        Optional<VersionedResource> note =
+                state.resource(Resource.Type.OWNER_NOTE, NAME_PREFIX + client);
         Map<String, String> info = note.map(found -> found.resource().info()).orElse(Map.of());
         return new MachinesInService(
                 client,
-                info.getOrDefault(CHANGES, "").lines().map(Change::parse).toList(),
-                info.getOrDefault(REPLICATED, "").lines().collect(Collectors.toSet()),
+                info.getOrDefault(CHANGES_KEY, "").lines().map(Change::parse).toList(),
+                info.getOrDefault(REPLICATED_KEY, "").lines().collect(Collectors.toSet()),
                 note.map(VersionedResource::version).orElse(StateCommand.NEW));
     }
 
     /** The machine that a client's name refers to while a site is active. */
-    public static Site addressed(ClientResource client, Site active) {
+    public static Site addressedMachine(ClientResource client, Site active) {
         return client.drAddress().isPresent() ? active : Site.LOCAL;
     }
 
     /** Returns the command that stores this value. It is refused if the stored one has changed since it was read. */
     public StateCommand toCommand() {
-        String name = NAME + client;
+        String name = NAME_PREFIX + client;
         Map<String, String> info =
                 Map.of(
-                        CHANGES,
-                        changes.stream().map(Change::text).collect(Collectors.joining("\n")),
-                        REPLICATED,
+                        CHANGES_KEY,
+                        changes.stream().map(Change::serialize).collect(Collectors.joining("\n")),
+                        REPLICATED_KEY,
                         String.join("\n", replicated));
         return new StateCommand.PutResource(
                 new Resource(
@@ -105,7 +106,7 @@ public record MachinesInService(
     }
 
     /** The machine that was in service for a source at a time. */
-    public Site at(String source, long micros) {
+    public Site machineAt(String source, long micros) {
         return lastChange(source, micros).map(Change::machine).orElse(Site.LOCAL);
     }
 
@@ -117,30 +118,32 @@ public record MachinesInService(
     }
 
     /** The sources, or folders in them, for which a machine was not in service at a time. */
-    public List<String> unconfirmed(List<String> sources, Site machine, long micros) {
+    public List<String> unconfirmedSources(List<String> sources, Site machine, long micros) {
         return sources.stream()
                 .flatMap(source ->
-                        at(source, micros) != machine
+                        machineAt(source, micros) != machine
                                 ? Stream.of(source)
                                 : changes.stream()
                                         .map(Change::source)
                                         .filter(part ->
-                                                isIn(part, source) && at(part, micros) != machine))
+                                                isIn(part, source)
+                                                        && machineAt(part, micros) != machine))
                 .distinct()
                 .toList();
     }
 
     /** The unconfirmed sources of a backup; none if it names no machine. */
-    public List<String> unconfirmed(CatalogRecord backup) {
+    public List<String> unconfirmedSources(CatalogRecord backup) {
         BackupFacts facts = BackupFacts.of(backup);
         return backup.optional().containsKey(BackupFacts.MACHINE)
-                ? unconfirmed(facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
+                ? unconfirmedSources(
+                        facts.sources(), facts.machine().orElseThrow(), facts.timeMicros())
                 : List.of();
     }
 
     /** Whether the application replicates a source, so that a machine is confirmed for it without evidence. */
     public boolean isReplicated(String source) {
-        return replicated.stream().anyMatch(above -> isIn(source, above));
+        return replicated.stream().anyMatch(parent -> isIn(source, parent));
     }
 
     /**
@@ -148,7 +151,7 @@ public record MachinesInService(
      *
      * @param knownMicros gives {@link Change#knownMicros} for a source
      */
-    public MachinesInService with(
+    public MachinesInService withMachineInService(
             List<String> sources,
             Site machine,
             long fromMicros,
@@ -158,7 +161,7 @@ public record MachinesInService(
                 change.fromMicros() >= fromMicros
                         && sources.stream().anyMatch(source -> isIn(change.source(), source)));
         MachinesInService kept = new MachinesInService(client, next, replicated, version);
-        for (String source : kept.unconfirmed(sources, machine, fromMicros)) {
+        for (String source : kept.unconfirmedSources(sources, machine, fromMicros)) {
             String server = serverOf(source);
             next.add(new Change(fromMicros, knownMicros.applyAsLong(server), machine, server));
         }
@@ -173,8 +176,8 @@ public record MachinesInService(
     }
 
     /** Whether a source equals {@code parent} or is below it. A WAL source counts as its database server. */
-    public static boolean isIn(String source, String above) {
-        return ClientResource.isIn(serverOf(source), serverOf(above));
+    public static boolean isIn(String source, String parent) {
+        return ClientResource.isIn(serverOf(source), serverOf(parent));
     }
 
     private static String serverOf(String source) {

@@ -34,28 +34,28 @@ import org.slf4j.LoggerFactory;
  */
 public final class MasterBackupRecordFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MasterBackupRecordFile.class);
-    private static final Duration RETRY = Duration.ofSeconds(5);
+    private static final Duration DEFAULT_RETRY_DELAY = Duration.ofSeconds(5);
 
     private final Path file;
-    private final PrivateKey key;
-    private final Duration retry;
+    private final PrivateKey signingKey;
+    private final Duration retryDelay;
     private volatile Mbr current;
-    private Mbr written;
-    private final Path identity;
-    private Optional<MbrRecoveryKeys> keys = Optional.empty();
-    private boolean keysAreNew;
-    private Consumer<Mbr> onDisk = _ -> {};
-    private @Nullable Thread retrying;
+    private Mbr lastWritten;
+    private final Path identityDir;
+    private Optional<MbrRecoveryKeys> recoveryKeys = Optional.empty();
+    private boolean keysChanged;
+    private Consumer<Mbr> writeListener = _ -> {};
+    private @Nullable Thread retryThread;
     private boolean closed;
 
     private MasterBackupRecordFile(
-            Path file, Path identity, PrivateKey key, Duration retry, Mbr current) {
-        this.identity = identity;
+            Path file, Path identityDir, PrivateKey signingKey, Duration retryDelay, Mbr current) {
+        this.identityDir = identityDir;
         this.file = file;
-        this.key = key;
-        this.retry = retry;
+        this.signingKey = signingKey;
+        this.retryDelay = retryDelay;
         this.current = current;
-        this.written = current;
+        this.lastWritten = current;
     }
 
     /**
@@ -65,14 +65,14 @@ public final class MasterBackupRecordFile implements AutoCloseable {
      * @param cluster the cluster named in this node's certificate
      * @throws IOException if the file is missing, damaged, or not signed by this cluster
      */
-    public static MasterBackupRecordFile open(Path file, Path identity, UUID cluster)
+    public static MasterBackupRecordFile open(Path file, Path identityDir, UUID cluster)
             throws IOException {
-        return open(file, identity, cluster, RETRY);
+        return open(file, identityDir, cluster, DEFAULT_RETRY_DELAY);
     }
 
     /** Like {@link #open(Path, Path, UUID)}, with a custom delay between write attempts. */
     public static MasterBackupRecordFile open(
-            Path file, Path identity, UUID cluster, Duration retry) throws IOException {
+            Path file, Path identityDir, UUID cluster, Duration retryDelay) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new IOException(
                     "There is no MBR at "
@@ -97,15 +97,15 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             Mbr mbr =
                     MbrFormat.parse(
                             text,
-                            ClusterFolderLayout.publicKey(identity.resolve("cluster-pub.pem")));
+                            ClusterFolderLayout.publicKey(identityDir.resolve("cluster-pub.pem")));
             MasterBackupRecordFile opened =
                     new MasterBackupRecordFile(
                             file,
-                            identity,
-                            ClusterFolderLayout.readClusterKey(identity),
-                            retry,
+                            identityDir,
+                            ClusterFolderLayout.readClusterKey(identityDir),
+                            retryDelay,
                             mbr);
-            opened.carryKeys(MbrRecoveryKeys.in(text));
+            opened.initRecoveryKeys(MbrRecoveryKeys.in(text));
             return opened;
         } catch (FormatException e) {
             throw new IOException(
@@ -119,32 +119,37 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     /** Keeps the file's recovery keys, unless the node's folder has a different sealed issuer to derive them from. */
-    private synchronized void carryKeys(Optional<MbrRecoveryKeys> had) {
-        keys = had;
-        Path home = identity.resolveSibling("");
+    private synchronized void initRecoveryKeys(Optional<MbrRecoveryKeys> existing) {
+        recoveryKeys = existing;
+        Path home = identityDir.resolveSibling("");
         if (!Files.isDirectory(ClusterFolderLayout.members(home))) {
             return;
         }
         try {
-            takeKeysOf(home);
+            refreshRecoveryKeys(home);
         } catch (IOException | FormatException e) {
-            LOG.error("The MBR {} could not be updated with the issuer's keys from {}: {}", file, home, e.toString());
+            LOG.error(
+                    "The MBR {} could not be updated with the issuer's keys from {}: {}",
+                    file,
+                    home,
+                    e.toString());
         }
     }
 
     /** Rewrites the file's recovery keys if the sealed issuer in {@code home} has changed. */
-    synchronized void takeKeysOf(Path home) throws IOException {
+    synchronized void refreshRecoveryKeys(Path home) throws IOException {
         EscrowedFiles issuer = EscrowedFiles.issuer(home);
-        if (keys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
+        if (recoveryKeys.filter(own -> own.issuer().equals(issuer)).isEmpty()) {
             KeyPair pair =
                     new KeyPair(
-                            ClusterFolderLayout.readPublicKey(identity.resolve("cluster-pub.pem")),
-                            key);
-            keys =
+                            ClusterFolderLayout.readPublicKey(
+                                    identityDir.resolve("cluster-pub.pem")),
+                            signingKey);
+            recoveryKeys =
                     Optional.of(
                             MbrRecoveryKeys.of(
                                     issuer, current.cluster(), pair, new SecureRandom()));
-            keysAreNew = true;
+            keysChanged = true;
             update(current, current.epoch());
         }
     }
@@ -154,9 +159,9 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     /** Sets the listener for the MBR on disk, which is called now and after each change. */
-    public synchronized void whenWritten(Consumer<Mbr> told) {
-        onDisk = told;
-        told.accept(written);
+    public synchronized void setWriteListener(Consumer<Mbr> listener) {
+        writeListener = listener;
+        listener.accept(lastWritten);
     }
 
     /**
@@ -175,51 +180,52 @@ public final class MasterBackupRecordFile implements AutoCloseable {
             return;
         }
         current = next;
-        if (!write() && retrying == null) {
-            retrying = Thread.ofVirtual().name("mbr-retry").start(this::retry);
+        if (!write() && retryThread == null) {
+            retryThread = Thread.ofVirtual().name("mbr-retry").start(this::retryUntilWritten);
         }
     }
 
     /** Whether the file holds the newest MBR and recovery keys. */
     synchronized boolean isWritten() {
-        return !keysAreNew && Objects.equals(written, current); // usually the same instance
+        return !keysChanged && Objects.equals(lastWritten, current); // usually the same instance
     }
 
     private synchronized boolean write() {
         if (isWritten()) {
             return true;
         }
-        String keysLine = keys.map(own -> MbrFormat.keysLine(own.toJson())).orElse("");
+        String keysLine = recoveryKeys.map(own -> MbrFormat.keysLine(own.toJson())).orElse("");
         try {
             DurableFile.writePrivate(
                     file,
-                    (MbrFormat.print(current, key) + keysLine).getBytes(StandardCharsets.UTF_8));
-            keysAreNew = false;
+                    (MbrFormat.print(current, signingKey) + keysLine)
+                            .getBytes(StandardCharsets.UTF_8));
+            keysChanged = false;
         } catch (IOException e) {
             LOG.error(
                     "The MBR file {} was not rewritten and is older than"
                             + " the cluster state; it is tried again every {} s: {}",
                     file,
-                    retry.toSeconds(),
+                    retryDelay.toSeconds(),
                     e.toString());
             return false;
         }
-        written = current;
-        onDisk.accept(written);
+        lastWritten = current;
+        writeListener.accept(lastWritten);
         return true;
     }
 
-    private void retry() {
+    private void retryUntilWritten() {
         try {
             while (true) {
-                Thread.sleep(retry);
+                Thread.sleep(retryDelay);
                 synchronized (this) {
                     if (closed) {
                         return;
                     }
                     if (write()) {
                         LOG.info("The MBR file {} is up to date again", file);
-                        retrying = null;
+                        retryThread = null;
                         return;
                     }
                 }
@@ -232,8 +238,8 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        if (retrying != null) {
-            retrying.interrupt();
+        if (retryThread != null) {
+            retryThread.interrupt();
         }
     }
 }

@@ -30,30 +30,30 @@ import java.util.stream.Stream;
  */
 public final class MergedCatalogReader {
     /** Short, because the other site may be unreachable too. */
-    private static final Duration STAND_IN = Duration.ofSeconds(5);
+    private static final Duration FALLBACK_TIMEOUT = Duration.ofSeconds(5);
 
     private static final int PAGE_ROWS = 200;
 
-    private final NodeRpcClients peers;
-    private final StateQueries lookup;
+    private final NodeRpcClients rpcClients;
+    private final StateQueries queries;
     private final Site site;
 
-    public MergedCatalogReader(NodeRpcClients peers, StateQueries lookup, Site site) {
-        this.peers = peers;
-        this.lookup = lookup;
+    public MergedCatalogReader(NodeRpcClients rpcClients, StateQueries queries, Site site) {
+        this.rpcClients = rpcClients;
+        this.queries = queries;
         this.site = site;
     }
 
     /** Distinct rows, newest first, and the catalogs that did not respond. */
-    public record Rows(List<CatalogRow> rows, List<CatalogApi.Silent> silent) {}
+    public record Rows(List<CatalogRow> rows, List<CatalogApi.Silent> unreachable) {}
 
     /**
      * Returns the newest rows from all of the site's catalogs.
      *
      * @throws ApiException if any of them is unreachable
      */
-    public List<CatalogRow> whole(CatalogFilter filter, int most) {
-        return newest(rows(ask(filter, most).whole()), most);
+    public List<CatalogRow> newestFromAll(CatalogFilter filter, int limit) {
+        return newest(rows(queryNewest(filter, limit).requireAll()), limit);
     }
 
     /**
@@ -61,26 +61,26 @@ public final class MergedCatalogReader {
      *
      * @throws ApiException if no catalog of either site responds
      */
-    public Rows known(CatalogFilter filter, int most) {
-        CatalogResponses<CatalogPiece> asked = ask(filter, most);
-        List<CatalogRow> rows = new ArrayList<>(rows(asked.found()));
+    public Rows newestAvailable(CatalogFilter filter, int limit) {
+        CatalogResponses<CatalogPiece> responses = queryNewest(filter, limit);
+        List<CatalogRow> rows = new ArrayList<>(rows(responses.found()));
         List<CatalogApi.Silent> silent = new ArrayList<>();
-        for (CatalogResource catalog : lookup.catalogs()) {
-            Endpoint at = lookup.at(catalog.address(), site).orElse(catalog.address());
-            RemoteException why = asked.silent().get(at);
-            if (why != null) {
+        for (CatalogResource catalog : queries.catalogs()) {
+            Endpoint at = queries.addressAt(catalog.address(), site).orElse(catalog.address());
+            RemoteException error = responses.failures().get(at);
+            if (error != null) {
                 CatalogFilter own = filter.ofOrigin(catalog.name());
                 Optional<List<CatalogPiece>> there =
-                        atOtherSite(catalog, other -> other.newest(own, most));
+                        queryOtherSite(catalog, other -> other.newest(own, limit));
                 there.ifPresent(pieces -> rows.addAll(rows(pieces)));
-                recorded(own).forEach(rows::add);
-                silent.add(silent(catalog.name(), at, why, there.isPresent()));
+                rowsFromClusterState(own).forEach(rows::add);
+                silent.add(describeUnreachable(catalog.name(), at, error, there.isPresent()));
             }
         }
         if (silent.stream().allMatch(one -> one.standIn() == null)) {
-            var _ = asked.answered();
+            var _ = responses.requireAny();
         }
-        return new Rows(newest(rows, most), silent);
+        return new Rows(newest(rows, limit), silent);
     }
 
     /**
@@ -116,24 +116,24 @@ public final class MergedCatalogReader {
     private List<CatalogRow> page(UUID client, long beforeMicros, int rows) {
         CatalogFilter filter =
                 CatalogFilter.all().ofClient(client).between(Long.MIN_VALUE, beforeMicros);
-        Rows known = known(filter, rows);
-        return known.silent().stream().allMatch(catalog -> catalog.standIn() != null)
+        Rows known = newestAvailable(filter, rows);
+        return known.unreachable().stream().allMatch(catalog -> catalog.standIn() != null)
                 ? known.rows()
-                : whole(filter, rows);
+                : newestFromAll(filter, rows);
     }
 
     /** Finds an unexpired piece's row in the cluster state or at the other site, for when its catalog is unreachable. */
-    Optional<CatalogRow> standIn(UUID piece) {
-        if (lookup.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
+    Optional<CatalogRow> fallbackRow(UUID piece) {
+        if (queries.state().expiry(piece).filter(ExpiredPiece::isEverywhere).isPresent()) {
             return Optional.empty();
         }
-        return recorded(CatalogFilter.all())
+        return rowsFromClusterState(CatalogFilter.all())
                 .filter(row -> row.piece().equals(piece))
                 .findFirst()
                 .or(() ->
-                        lookup.catalogs().stream()
+                        queries.catalogs().stream()
                                 .flatMap(catalog ->
-                                        atOtherSite(
+                                        queryOtherSite(
                                                 catalog,
                                                 other -> other.get(piece).stream().toList())
                                                 .stream())
@@ -150,18 +150,18 @@ public final class MergedCatalogReader {
      * @throws ApiException if the catalog is unreachable at both sites, and the cluster state has dropped jobs
      */
     public boolean isNeeded(CatalogResource catalog) {
-        ClusterState state = lookup.state();
+        ClusterState state = queries.state();
         CatalogFilter own = CatalogFilter.all().ofOrigin(catalog.name());
-        if (state.jobs().stream().anyMatch(job -> willEndIn(job, catalog))
-                || !atBothSites(catalog, one -> one.newest(own, 1)).isEmpty()) {
+        if (state.jobs().stream().anyMatch(job -> willWriteTo(job, catalog))
+                || !queryBothSites(catalog, one -> one.newest(own, 1)).isEmpty()) {
             return true;
         }
         return !state.expiries().isEmpty()
-                && atBothSites(catalog, one -> one.listAll(own.withForgotten())).stream()
+                && queryBothSites(catalog, one -> one.listAll(own.withForgotten())).stream()
                         .anyMatch(piece -> state.expiry(piece.row().piece()).isPresent());
     }
 
-    private static boolean willEndIn(JobRecord job, CatalogResource catalog) {
+    private static boolean willWriteTo(JobRecord job, CatalogResource catalog) {
         return job.isBackup()
                 && (job.state() == JobState.OPEN || job.awaitsSuccessor())
                 && job.job().pairs().stream()
@@ -169,41 +169,51 @@ public final class MergedCatalogReader {
                                 pair.output().param("catalog").equals(Optional.of(catalog.name())));
     }
 
-    private List<CatalogPiece> atBothSites(CatalogResource catalog, Question question) {
-        CatalogResponses<CatalogPiece> asked =
-                CatalogResponses.ask(
+    private List<CatalogPiece> queryBothSites(CatalogResource catalog, Question query) {
+        CatalogResponses<CatalogPiece> responses =
+                CatalogResponses.queryAll(
                         Stream.of(site, site.peer())
-                                .flatMap(at -> lookup.at(catalog.address(), at).stream())
+                                .flatMap(at -> queries.addressAt(catalog.address(), at).stream())
                                 .toList(),
-                        server -> question.ask(peers.catalog(server, STAND_IN)));
-        return lookup.state().keepsJobsFrom().isPresent() ? asked.answered() : asked.found();
+                        server -> query.execute(rpcClients.catalog(server, FALLBACK_TIMEOUT)));
+        return queries.state().keepsJobsFrom().isPresent()
+                ? responses.requireAny()
+                : responses.found();
     }
 
-    private CatalogResponses<CatalogPiece> ask(CatalogFilter filter, int most) {
-        return CatalogResponses.ask(
-                NodeRpcClients.at(lookup, lookup.catalogAddresses(), site),
-                server -> peers.catalog(server).newest(filter, most));
+    private CatalogResponses<CatalogPiece> queryNewest(CatalogFilter filter, int limit) {
+        return CatalogResponses.queryAll(
+                NodeRpcClients.resolveAll(queries, queries.catalogAddresses(), site),
+                server -> rpcClients.catalog(server).newest(filter, limit));
     }
 
     private interface Question {
-        List<CatalogPiece> ask(CatalogClient catalog) throws RemoteException;
+        List<CatalogPiece> execute(CatalogClient catalog) throws RemoteException;
     }
 
     /** Returns empty if the catalog has no address at the other site, or is unreachable there too. */
-    private Optional<List<CatalogPiece>> atOtherSite(CatalogResource catalog, Question question) {
+    private Optional<List<CatalogPiece>> queryOtherSite(CatalogResource catalog, Question query) {
         Optional<Endpoint> there =
-                site == Site.WITNESS ? Optional.empty() : lookup.at(catalog.address(), site.peer());
+                site == Site.WITNESS
+                        ? Optional.empty()
+                        : queries.addressAt(catalog.address(), site.peer());
         return there.map(at ->
-                        CatalogResponses.ask(
+                        CatalogResponses.queryAll(
                                 List.of(at),
-                                server -> question.ask(peers.catalog(server, STAND_IN))))
-                .filter(asked -> asked.silent().isEmpty())
+                                server ->
+                                        query.execute(
+                                                rpcClients.catalog(server, FALLBACK_TIMEOUT))))
+                .filter(responses -> responses.failures().isEmpty())
                 .map(CatalogResponses::found);
     }
 
     /** The rows of the jobs that the cluster state still has. */
-    public Stream<CatalogRow> recorded(CatalogFilter filter) {
-        return filter.client().map(lookup.state()::jobsOf).orElseGet(lookup.state()::jobs).stream()
+    public Stream<CatalogRow> rowsFromClusterState(CatalogFilter filter) {
+        return filter
+                .client()
+                .map(queries.state()::jobsOf)
+                .orElseGet(queries.state()::jobs)
+                .stream()
                 .filter(job ->
                         job.row().isPresent()
                                 && job.pieceHeader().isPresent()
@@ -213,18 +223,18 @@ public final class MergedCatalogReader {
                 .filter(row -> filter.passes(row.record()));
     }
 
-    private CatalogApi.Silent silent(
-            String name, Endpoint at, RemoteException why, boolean hasStandIn) {
+    private CatalogApi.Silent describeUnreachable(
+            String name, Endpoint at, RemoteException error, boolean hasFallback) {
         return new CatalogApi.Silent(
                 name,
                 at.toString(),
-                hasStandIn ? site.peer().word() : null,
+                hasFallback ? site.peer().word() : null,
                 "Catalog %s at %s did not answer (%s). Its backups are listed as %s."
                         .formatted(
                                 name,
                                 at,
-                                why.getMessage(),
-                                hasStandIn
+                                error.getMessage(),
+                                hasFallback
                                         ? "site "
                                                 + site.peer().word()
                                                 + " and the cluster state know them"
@@ -235,7 +245,7 @@ public final class MergedCatalogReader {
         return pieces.stream().map(CatalogPiece::row).toList();
     }
 
-    private static List<CatalogRow> newest(List<CatalogRow> rows, int most) {
+    private static List<CatalogRow> newest(List<CatalogRow> rows, int limit) {
         Set<UUID> seen = new HashSet<>();
         return rows.stream()
                 .filter(row -> seen.add(row.piece()))
@@ -244,7 +254,7 @@ public final class MergedCatalogReader {
                                         (CatalogRow row) -> row.record().backupTimeMicros())
                                 .thenComparing(CatalogRow::piece)
                                 .reversed())
-                .limit(most)
+                .limit(limit)
                 .toList();
     }
 }

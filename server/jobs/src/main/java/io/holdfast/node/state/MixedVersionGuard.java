@@ -36,35 +36,36 @@ public final class MixedVersionGuard {
      *
      * @throws ApiException REFUSED, naming the node
      */
-    public void requireKnown(StateCommand command) {
+    public void requireSupported(StateCommand command) {
         if (command instanceof StateCommand.PutResource(Resource resource, _)) {
-            since(resource)
+            minRelease(resource)
                     .ifPresent(needed ->
-                            require(needed, resource.type().word() + " '" + resource.name() + "'"));
+                            requireRelease(
+                                    needed, resource.type().word() + " '" + resource.name() + "'"));
         } else if (command instanceof StateCommand.JobOpened job
                 && job.level().equals(JobRecord.IMPORT)) {
             // A node of 0.2 would treat an import as a current backup.
-            require(new Release(0, 3, 0), "the import");
+            requireRelease(new Release(0, 3, 0), "the import");
         }
     }
 
-    private void require(Release needed, String what) {
+    private void requireRelease(Release needed, String subject) {
         new TreeMap<>(versions.get())
-                .forEach((node, said) -> {
+                .forEach((node, version) -> {
                     Optional<Release> runs =
-                            Release.parse(said).filter(r -> r.compareTo(needed) < 0);
+                            Release.parse(version).filter(r -> r.compareTo(needed) < 0);
                     if (runs.isPresent()) {
                         throw new ApiException(
                                 ApiException.Kind.REFUSED,
                                 "Refused %s: it needs %s on every node, and node %s runs %s"
-                                        .formatted(what, needed, node, runs.get()),
+                                        .formatted(subject, needed, node, runs.get()),
                                 "Finish the upgrade first: holdfast upgrade --check");
                     }
                 });
     }
 
     /** Returns the first release that fully supports a resource; empty if {@link Release#OLDEST_PEER} does. */
-    private static Optional<Release> since(Resource resource) {
+    private static Optional<Release> minRelease(Resource resource) {
         if (resource.type() == Resource.Type.POLICY
                 && PolicyResource.isLockUntilExpiry(resource.info())) {
             return Optional.of(new Release(0, 3, 0)); // a node of 0.2 cannot read the policy
@@ -88,9 +89,11 @@ public final class MixedVersionGuard {
                                         .startsWith("azure://"))) {
             return Optional.of(new Release(0, 3, 0));
         }
-        if (resource.type() == Resource.Type.CLIENT && !ClientNames.former(resource).isEmpty()) {
+        if (resource.type() == Resource.Type.CLIENT
+                && !ClientNames.formerNames(resource).isEmpty()) {
             return Optional.of(
-                    new Release(0, 3, 0)); // a leader of 0.2 would let another client take the old name
+                    new Release(
+                            0, 3, 0)); // a leader of 0.2 would let another client take the old name
         }
         // A leader of 0.2 would not bring the move to the client's agents, and their backups would
         // fail.

@@ -35,47 +35,48 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
 
     private final NodeConfig config;
     private final KeyringFolder folder;
-    private final MasterBackupRecordFile mbr;
+    private final MasterBackupRecordFile mbrFile;
     private final Supplier<UUID> lineage;
-    private @Nullable Seen seen;
-    private @Nullable Keyring wanted;
-    private @Nullable Keyring confirmed;
+    private @Nullable Seen lastApplied;
+    private @Nullable Keyring targetKeyring;
+    private @Nullable Keyring confirmedKeyring;
     private boolean isFailing;
 
-    private record Seen(Resource holder, Epoch epoch) {}
+    private record Seen(Resource domainKey, Epoch epoch) {}
 
     /** @param lineage this node's current lineage */
-    public NodeKeyringFiles(NodeConfig config, MasterBackupRecordFile mbr, Supplier<UUID> lineage) {
+    public NodeKeyringFiles(
+            NodeConfig config, MasterBackupRecordFile mbrFile, Supplier<UUID> lineage) {
         this.config = config;
         this.folder = new KeyringFolder(config.identity().resolveSibling(""));
-        this.mbr = mbr;
+        this.mbrFile = mbrFile;
         this.lineage = lineage;
     }
 
     @Override
-    public void applied(UUID of, long term, long index, ClusterState state) {
-        if (of.equals(lineage.get())) {
-            follow(state);
+    public void applied(UUID lineageId, long term, long index, ClusterState state) {
+        if (lineageId.equals(lineage.get())) {
+            synchronize(state);
         }
     }
 
     /** Brings the files up to date with this state. */
-    public synchronized void follow(ClusterState state) {
+    public synchronized void synchronize(ClusterState state) {
         Optional<Seen> now =
                 state.resource(Resource.Type.DOMAIN_KEY, ClusterFolderCreator.DOMAIN_KEY)
                         .map(VersionedResource::resource)
                         .map(holder -> new Seen(holder, state.epoch()));
-        if (now.isEmpty() || now.get().equals(seen)) {
+        if (now.isEmpty() || now.get().equals(lastApplied)) {
             return;
         }
         try {
-            DomainKeyResource holder = DomainKeyResource.of(now.get().holder());
-            wanted = KeyringSlots.keyring(holder).orElse(null);
-            if (wanted != null && folder.hasIssuer()) {
+            DomainKeyResource holder = DomainKeyResource.of(now.get().domainKey());
+            targetKeyring = KeyringSlots.keyring(holder).orElse(null);
+            if (targetKeyring != null && folder.hasIssuer()) {
                 folder.adopt(holder, state.epoch());
-                mbr.takeKeysOf(folder.home());
+                mbrFile.refreshRecoveryKeys(folder.home());
             }
-            seen = now.get();
+            lastApplied = now.get();
             isFailing = false;
         } catch (IOException | FormatException e) {
             if (!isFailing) {
@@ -89,26 +90,28 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
     }
 
     /** The fingerprint of the newest keyring that was found in all of this node's files. */
-    public synchronized Optional<String> onDisk() {
-        Keyring next = wanted;
-        if (next != null && !next.equals(confirmed) && isInAllFiles(next)) {
-            confirmed = next;
+    public synchronized Optional<String> fingerprintOnDisk() {
+        Keyring next = targetKeyring;
+        if (next != null && !next.equals(confirmedKeyring) && isInAllFiles(next)) {
+            confirmedKeyring = next;
         }
-        return Optional.ofNullable(confirmed).map(Keyring::fingerprint);
+        return Optional.ofNullable(confirmedKeyring).map(Keyring::fingerprint);
     }
 
     private boolean isInAllFiles(Keyring keyring) {
         Optional<Keyring> expected = Optional.of(keyring);
         try {
             if ((folder.hasIssuer() && !folder.keyring().equals(expected))
-                    || !fits(TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
+                    || !matchesKeyring(
+                            TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
                 return false;
             }
             if (config.is(NodeConfig.STORAGE)) {
                 for (Path copy : StoreKeysFile.copies(new NodeStoreBinding(config).folder())) {
                     if (StoreKeysFile.readCopy(copy, _ -> {})
                             .filter(keys ->
-                                    keys.keyring().equals(expected) && fits(keys.mbr(), keyring))
+                                    keys.keyring().equals(expected)
+                                            && matchesKeyring(keys.mbr(), keyring))
                             .isEmpty()) {
                         return false;
                     }
@@ -121,7 +124,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
     }
 
     /** True for an MBR without recovery keys, because no passphrase unlocks anything in it. */
-    private static boolean fits(String mbrText, Keyring keyring) {
+    private static boolean matchesKeyring(String mbrText, Keyring keyring) {
         return MbrRecoveryKeys.in(mbrText)
                 .map(keys -> keys.issuer().keyring().equals(Optional.of(keyring)))
                 .orElse(true);

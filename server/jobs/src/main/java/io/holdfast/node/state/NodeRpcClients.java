@@ -62,12 +62,12 @@ import java.util.function.Supplier;
  */
 public final class NodeRpcClients implements AutoCloseable {
     /** Agents send small messages; the limit keeps a compromised one from exhausting this process's memory. */
-    private static final int MAX_AGENT_MESSAGE = 1 << 20;
+    private static final int MAX_AGENT_MESSAGE_BYTES = 1 << 20;
 
-    private static final int CONNECT_MILLIS = 5_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
     /** A placeholder that matches no certificate. */
-    private static final String NOBODY = "(no node of the MBR)";
+    private static final String UNKNOWN_NODE_ID = "(no node of the MBR)";
 
     private final TlsMaterial tls;
     private final Supplier<Epoch> epoch;
@@ -75,7 +75,7 @@ public final class NodeRpcClients implements AutoCloseable {
     private final ChannelCache channels;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
-    private final Supplier<ClusterState> record;
+    private final Supplier<ClusterState> clusterState;
 
     /** @param alarms notified when a peer has an unexpected identity */
     public NodeRpcClients(
@@ -84,14 +84,14 @@ public final class NodeRpcClients implements AutoCloseable {
             Supplier<Mbr> mbr,
             SecurityAlarmSink alarms,
             InstantSource clock,
-            Supplier<ClusterState> record) {
+            Supplier<ClusterState> clusterState) {
         this.clock = clock;
         this.tls = tls;
         this.epoch = epoch;
         this.mbr = mbr;
         this.alarms = alarms;
         this.channels = new ChannelCache(tls, alarms);
-        this.record = record;
+        this.clusterState = clusterState;
     }
 
     public RequestContext context() {
@@ -99,13 +99,13 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** Completes a job's ticket for a storage, and signs it with this node's key. */
-    public Ticket ticket(TicketBody.Builder body, Endpoint storage) {
+    public Ticket signTicket(TicketBody.Builder body, Endpoint storage) {
         return JobTickets.sign(
                 body.setCluster(WireCodec.bytes(tls.identity().cluster()))
                         .setEpoch(epoch.get().encoded())
                         .setStorage(nodeAt(mbr.get(), storage))
                         .setPool(
-                                PoolQueries.map(record.get(), storage)
+                                PoolQueries.poolMap(clusterState.get(), storage)
                                         .map(PoolMap::print)
                                         .orElse(""))
                         .setEndMicros(JobTickets.endMicros(clock))
@@ -115,7 +115,7 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** Returns the node id that the certificate of a service at this endpoint must have. */
     public static String nodeAt(Mbr mbr, Endpoint endpoint) {
-        return mbr.nodeAt(endpoint.host()).map(NodeAddress::id).orElse(NOBODY);
+        return mbr.nodeAt(endpoint.host()).map(NodeAddress::id).orElse(UNKNOWN_NODE_ID);
     }
 
     private ManagedChannel channel(Endpoint endpoint, String role) {
@@ -129,8 +129,8 @@ public final class NodeRpcClients implements AutoCloseable {
                                 endpoint,
                                 PeerIdentity.AGENT,
                                 client.toString(),
-                                twin(endpoint, client)))
-                .withMaxInboundMessageSize(MAX_AGENT_MESSAGE);
+                                otherAgentKey(endpoint, client)))
+                .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES);
     }
 
     public MediaAgentGrpc.MediaAgentBlockingStub agent(
@@ -140,22 +140,22 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** Opens an uncached channel to a client's agent. The caller must shut it down. */
-    public ManagedChannel dialOnce(Endpoint endpoint, UUID client) {
+    public ManagedChannel newAgentChannel(Endpoint endpoint, UUID client) {
         return GrpcTls.channel(
                 endpoint,
                 tls,
                 PeerIdentity.AGENT,
                 client.toString(),
-                twin(endpoint, client),
+                otherAgentKey(endpoint, client),
                 alarms);
     }
 
     /** Whether anything accepts a TCP connection at an agent's address. */
-    public static boolean listens(Endpoint agent) {
-        return listens(agent, CONNECT_MILLIS);
+    public static boolean isListening(Endpoint agent) {
+        return isListening(agent, CONNECT_TIMEOUT_MILLIS);
     }
 
-    public static boolean listens(Endpoint agent, int timeoutMillis) {
+    public static boolean isListening(Endpoint agent, int timeoutMillis) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(agent.host(), agent.requirePort()), timeoutMillis);
             return true;
@@ -168,38 +168,40 @@ public final class NodeRpcClients implements AutoCloseable {
      * Whether a client's own agent responds at an address. Has no effect on the agent, not even on its epoch. A different
      * machine raises no alarm, because the two sites may use the same addresses.
      */
-    public boolean answers(Endpoint endpoint, UUID client, Duration deadline) {
-        return answers(endpoint, client, Site.LOCAL, deadline);
+    public boolean isAgentReachable(Endpoint endpoint, UUID client, Duration deadline) {
+        return isAgentReachable(endpoint, client, Site.LOCAL, deadline);
     }
 
     /** Whether the client's agent that was enrolled for {@code site} responds at an address. */
-    public boolean answers(Endpoint endpoint, UUID client, Site site, Duration deadline) {
+    public boolean isAgentReachable(Endpoint endpoint, UUID client, Site site, Duration deadline) {
         // The enrolled key is enough: an agent that missed a change of CA is renewed before its
         // job.
         Optional<AgentPublicKey> enrolled =
-                record.get()
+                clusterState
+                        .get()
                         .resource(client)
                         .flatMap(stored ->
                                 AgentPublicKey.unrevoked(
                                         stored.resource(), site, tls.revocations()));
         return (enrolled.isPresent()
-                        && answers(GrpcTls.channel(endpoint, tls, enrolled.get().key()), deadline))
-                || answers(
+                        && isAgentReachable(
+                                GrpcTls.channel(endpoint, tls, enrolled.get().key()), deadline))
+                || isAgentReachable(
                         GrpcTls.channel(
                                 endpoint,
                                 tls,
                                 PeerIdentity.AGENT,
                                 client.toString(),
-                                twin(endpoint, client),
+                                otherAgentKey(endpoint, client),
                                 (_, _, _) -> {}),
                         deadline);
     }
 
-    private boolean answers(ManagedChannel channel, Duration deadline) {
+    private boolean isAgentReachable(ManagedChannel channel, Duration deadline) {
         try {
             var _ =
                     MediaAgentGrpc.newBlockingStub(channel)
-                            .withMaxInboundMessageSize(MAX_AGENT_MESSAGE)
+                            .withMaxInboundMessageSize(MAX_AGENT_MESSAGE_BYTES)
                             .withDeadlineAfter(deadline.toMillis(), TimeUnit.MILLISECONDS)
                             .describe(DescribeRequest.newBuilder().setContext(context()).build());
             return true;
@@ -214,15 +216,15 @@ public final class NodeRpcClients implements AutoCloseable {
      * The key of the client's other agent, which must not answer at this address. Both have the same name, so a compromised one
      * could relay its orders and have its files restored on the other machine.
      */
-    private Optional<PublicKey> twin(Endpoint endpoint, UUID client) {
-        ClusterState state = record.get();
+    private Optional<PublicKey> otherAgentKey(Endpoint endpoint, UUID client) {
+        ClusterState state = clusterState.get();
         return state.resource(client)
                 .map(VersionedResource::resource)
                 .filter(resource -> resource.type() == Resource.Type.CLIENT)
-                .flatMap(resource -> twin(resource, endpoint, state.epoch().site()));
+                .flatMap(resource -> otherAgentKey(resource, endpoint, state.epoch().site()));
     }
 
-    static Optional<PublicKey> twin(Resource client, Endpoint endpoint, Site active) {
+    static Optional<PublicKey> otherAgentKey(Resource client, Endpoint endpoint, Site active) {
         ClientResource view = ClientResource.of(client);
         boolean local = view.address().equals(endpoint);
         boolean dr = view.drAddress().equals(Optional.of(endpoint));
@@ -235,27 +237,28 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** Drops the channels to an endpoint that have failed to connect, and would repeat that failure to the next caller. */
-    public void forgetFailed(Endpoint endpoint) {
+    public void dropFailedChannels(Endpoint endpoint) {
         channels.forgetFailed(endpoint);
     }
 
     /** Closes the channels to agents that have been revoked since they connected. */
-    public void cutRevoked() {
+    public void closeRevokedChannels() {
         channels.cutRevoked();
     }
 
     /** Returns a client for a storage address, which may stand for a single store or a pool. */
     public StorageTarget storage(Endpoint endpoint) {
-        return PoolQueries.map(record.get(), endpoint)
+        return PoolQueries.poolMap(clusterState.get(), endpoint)
                 .<StorageTarget>map(map -> new PoolClient(map, member -> store(member.endpoint())))
                 .orElseGet(() -> store(endpoint));
     }
 
     /** Finds a piece at a storage address, including on members that are leaving its pool and still hold the piece. */
-    public Optional<StoredPiece> piece(Endpoint endpoint, ChunkId header) throws RemoteException {
+    public Optional<StoredPiece> findPiece(Endpoint endpoint, ChunkId header)
+            throws RemoteException {
         Optional<StoredPiece> found = storage(endpoint).piece(header);
         for (PoolMap.Member leaver :
-                PoolQueries.at(record.get(), endpoint)
+                PoolQueries.poolAt(clusterState.get(), endpoint)
                         .map(PoolResource::leaving)
                         .orElse(List.of())) {
             found = found.isPresent() ? found : store(leaver.endpoint()).piece(header);
@@ -263,7 +266,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return found;
     }
 
-    public PoolMemberClient member(Endpoint endpoint) {
+    public PoolMemberClient poolMember(Endpoint endpoint) {
         return new PoolMemberClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
     }
 
@@ -278,7 +281,7 @@ public final class NodeRpcClients implements AutoCloseable {
     /** Returns a client for one task on these pool members. It does nothing if the stores belong to no pool. */
     public PoolTaskClient poolTask(Collection<Endpoint> stores) {
         List<PoolMap.Member> members =
-                PoolQueries.of(record.get()).stream()
+                PoolQueries.all(clusterState.get()).stream()
                         .filter(pool -> pool.members().size() > 1)
                         .flatMap(pool -> pool.members().stream())
                         .filter(member -> stores.contains(member.endpoint()))
@@ -286,7 +289,7 @@ public final class NodeRpcClients implements AutoCloseable {
         return new PoolTaskClient(members, at -> channel(at, PeerIdentity.STORAGE), this::context);
     }
 
-    public GcClient collector(Endpoint endpoint) {
+    public GcClient gcClient(Endpoint endpoint) {
         return new GcClient(channel(endpoint, PeerIdentity.STORAGE), this::context);
     }
 
@@ -299,14 +302,17 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** The catalog of a row's origin, as it is served at the active site. */
-    public CatalogClient catalogOf(StateQueries lookup, CatalogRecord row) {
+    public CatalogClient catalogOf(StateQueries queries, CatalogRecord row) {
         return catalog(
-                servedAt(
-                        lookup, named(lookup, row.originCatalog()), lookup.state().epoch().site()));
+                catalogAddressAt(
+                        queries,
+                        catalogNamed(queries, row.originCatalog()),
+                        queries.state().epoch().site()));
     }
 
-    public static Endpoint servedAt(StateQueries lookup, CatalogResource catalog, Site site) {
-        return lookup.at(catalog.address(), site)
+    public static Endpoint catalogAddressAt(
+            StateQueries queries, CatalogResource catalog, Site site) {
+        return queries.addressAt(catalog.address(), site)
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.REFUSED,
@@ -322,15 +328,15 @@ public final class NodeRpcClients implements AutoCloseable {
     }
 
     /** Every catalog service of a site; at DR several local catalogs may be one. */
-    public static List<Endpoint> catalogsAt(StateQueries lookup, Site site) {
-        return lookup.catalogs().stream()
-                .map(catalog -> servedAt(lookup, catalog, site))
+    public static List<Endpoint> catalogsAt(StateQueries queries, Site site) {
+        return queries.catalogs().stream()
+                .map(catalog -> catalogAddressAt(queries, catalog, site))
                 .distinct()
                 .toList();
     }
 
-    private static CatalogResource named(StateQueries lookup, String name) {
-        return lookup.catalogs().stream()
+    private static CatalogResource catalogNamed(StateQueries queries, String name) {
+        return queries.catalogs().stream()
                 .filter(c -> c.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -345,17 +351,17 @@ public final class NodeRpcClients implements AutoCloseable {
      *
      * @throws ApiException NOT_FOUND
      */
-    public CatalogRow catalogRow(StateQueries lookup, UUID piece) throws RemoteException {
-        CatalogResponses<CatalogPiece> asked = CatalogResponses.piece(this, lookup, piece);
-        for (CatalogPiece found : asked.found()) {
+    public CatalogRow catalogRow(StateQueries queries, UUID piece) throws RemoteException {
+        CatalogResponses<CatalogPiece> responses = CatalogResponses.piece(this, queries, piece);
+        for (CatalogPiece found : responses.found()) {
             if (found.forgotten().isEmpty()) {
                 return found.row();
             }
         }
-        if (!asked.silent().isEmpty()) {
-            return new MergedCatalogReader(this, lookup, lookup.state().epoch().site())
-                    .standIn(piece)
-                    .orElseThrow(() -> asked.silent().values().iterator().next());
+        if (!responses.failures().isEmpty()) {
+            return new MergedCatalogReader(this, queries, queries.state().epoch().site())
+                    .fallbackRow(piece)
+                    .orElseThrow(() -> responses.failures().values().iterator().next());
         }
         throw new ApiException(
                 ApiException.Kind.NOT_FOUND,
@@ -366,13 +372,13 @@ public final class NodeRpcClients implements AutoCloseable {
 
     /** Returns the address at which a site serves an identifier's storage. */
     public static Optional<Endpoint> storageAt(
-            StateQueries lookup, Identifier location, Site site) {
-        return lookup.at(location.endpoint(), site);
+            StateQueries queries, Identifier location, Site site) {
+        return queries.addressAt(location.endpoint(), site);
     }
 
     /** Maps local endpoints to their distinct addresses at a site, skipping unmapped ones. */
-    public static List<Endpoint> at(StateQueries lookup, List<Endpoint> local, Site site) {
-        return local.stream().flatMap(e -> lookup.at(e, site).stream()).distinct().toList();
+    public static List<Endpoint> resolveAll(StateQueries queries, List<Endpoint> local, Site site) {
+        return local.stream().flatMap(e -> queries.addressAt(e, site).stream()).distinct().toList();
     }
 
     @Override

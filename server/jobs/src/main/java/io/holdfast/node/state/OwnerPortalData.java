@@ -37,11 +37,11 @@ import java.util.stream.Stream;
  */
 public final class OwnerPortalData {
     /** Older messages remain only in the audit log. */
-    public static final int OF_A_CLIENT = 30;
+    public static final int MAX_MESSAGES_PER_CLIENT = 30;
 
-    static final int MESSAGES = 10_000;
+    static final int MAX_MESSAGES = 10_000;
 
-    private static final String MESSAGE = "message ";
+    private static final String MESSAGE_PREFIX = "message ";
 
     private OwnerPortalData() {}
 
@@ -108,8 +108,8 @@ public final class OwnerPortalData {
                                 0));
     }
 
-    public static Resource of(UUID account, Preferences kept) {
-        Settings settings = kept.settings();
+    public static Resource toNote(UUID account, Preferences preferences) {
+        Settings settings = preferences.settings();
         return note(
                 "settings " + account,
                 Map.of(
@@ -124,28 +124,32 @@ public final class OwnerPortalData {
                         "keepYears",
                         Integer.toString(settings.keepYears()),
                         "sealed",
-                        kept.sealed(),
+                        preferences.sealed(),
                         "saved",
-                        Long.toString(kept.savedMicros())));
+                        Long.toString(preferences.savedMicros())));
     }
 
     /** Returns how far an account has been notified; empty before its first notification. */
-    public static Optional<NotifiedUpTo> told(ClusterState state, UUID account) {
+    public static Optional<NotifiedUpTo> notifiedUpTo(ClusterState state, UUID account) {
         return read(state, "told " + account)
                 .map(note ->
                         new NotifiedUpTo(
                                 Long.parseLong(note.string("until")), note.string("problem")));
     }
 
-    public static Resource of(UUID account, NotifiedUpTo told) {
+    public static Resource toNote(UUID account, NotifiedUpTo notified) {
         return note(
                 "told " + account,
-                Map.of("until", Long.toString(told.untilMicros()), "problem", told.problem()));
+                Map.of(
+                        "until",
+                        Long.toString(notified.untilMicros()),
+                        "problem",
+                        notified.problem()));
     }
 
     /** Returns a client's pending hand-over; empty if it has no owner, or one of the owner's current people has accepted it. */
-    public static Optional<OwnerApi.Handover> handover(ClusterState state, Resource client) {
-        Optional<OwnerResource> owner = ClientOwnership.of(state, client);
+    public static Optional<OwnerApi.Handover> pendingHandover(ClusterState state, Resource client) {
+        Optional<OwnerResource> owner = ClientOwnership.ownerOf(state, client);
         Optional<JsonView> last = read(state, "accepted " + client.id());
         if (owner.isEmpty() || last.isEmpty()) {
             return owner.map(_ -> new OwnerApi.Handover(null, null));
@@ -165,7 +169,7 @@ public final class OwnerPortalData {
     }
 
     /** Builds the note that records a person's response to a client's hand-over. */
-    public static Resource answer(
+    public static Resource handoverResponse(
             ClusterState state, Resource client, String person, boolean declined) {
         return note(
                 "accepted " + client.id(),
@@ -177,20 +181,20 @@ public final class OwnerPortalData {
                         "declined",
                         Boolean.toString(declined),
                         "from",
-                        handover(state, client).map(OwnerApi.Handover::from).orElse("")));
+                        pendingHandover(state, client).map(OwnerApi.Handover::from).orElse("")));
     }
 
     /** Returns the clients whose last hand-over was declined, possibly by a previous owner. */
-    public static Stream<UUID> declined(ClusterState state) {
+    public static Stream<UUID> declinedClients(ClusterState state) {
         return state.resources(Resource.Type.OWNER_NOTE, "accepted ").stream()
                 .map(VersionedResource::resource)
                 .filter(note -> Boolean.parseBoolean(note.info().get("declined")))
-                .map(OwnerPortalData::subject);
+                .map(OwnerPortalData::subjectId);
     }
 
     /** Returns the messages about a client, oldest first. */
     public static List<Message> messages(ClusterState state, UUID client) {
-        return state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client).stream()
+        return state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX + client).stream()
                 .map(note -> message(note.resource()))
                 .toList();
     }
@@ -198,8 +202,8 @@ public final class OwnerPortalData {
     /** The newest message of each client that has one. */
     public static Map<UUID, Message> newestMessages(ClusterState state) {
         Map<UUID, Resource> newest = new HashMap<>();
-        state.resources(Resource.Type.OWNER_NOTE, MESSAGE)
-                .forEach(note -> newest.put(subject(note.resource()), note.resource()));
+        state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX)
+                .forEach(note -> newest.put(subjectId(note.resource()), note.resource()));
         return Map.copyOf(Maps.transformValues(newest, OwnerPortalData::message));
     }
 
@@ -208,17 +212,18 @@ public final class OwnerPortalData {
         return new Message(
                 note.string("by"),
                 Boolean.parseBoolean(note.string("ofOwner")),
-                Moment.of(micros(resource)),
+                Moment.of(sentMicros(resource)),
                 note.string("text"));
     }
 
-    private static long micros(Resource message) {
+    private static long sentMicros(Resource message) {
         return Long.parseLong(message.name().split(" ", 3)[2]);
     }
 
-    public static Resource of(UUID client, Message message) {
+    public static Resource toNote(UUID client, Message message) {
         return note(
-                String.format(Locale.ROOT, "%s%s %018d", MESSAGE, client, message.at().micros()),
+                String.format(
+                        Locale.ROOT, "%s%s %018d", MESSAGE_PREFIX, client, message.at().micros()),
                 Map.of(
                         "by",
                         message.by(),
@@ -228,29 +233,33 @@ public final class OwnerPortalData {
                         message.text()));
     }
 
-    private static UUID subject(Resource note) {
+    private static UUID subjectId(Resource note) {
         return UUID.fromString(note.name().split(" ", 3)[1]);
     }
 
     /** Returns the ids of the oldest messages beyond the limits, after one was added for this client. */
-    public static List<UUID> surplus(ClusterState state, UUID client) {
-        List<VersionedResource> own = state.resources(Resource.Type.OWNER_NOTE, MESSAGE + client);
-        boolean tooMany = own.size() > OF_A_CLIENT;
+    public static List<UUID> excessMessages(ClusterState state, UUID client) {
+        List<VersionedResource> own =
+                state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX + client);
+        boolean tooMany = own.size() > MAX_MESSAGES_PER_CLIENT;
         List<VersionedResource> among =
-                tooMany ? own : state.resources(Resource.Type.OWNER_NOTE, MESSAGE);
+                tooMany ? own : state.resources(Resource.Type.OWNER_NOTE, MESSAGE_PREFIX);
         return among.stream()
                 .map(VersionedResource::resource)
-                .sorted(Comparator.comparingLong(OwnerPortalData::micros))
-                .limit(Math.max(0, among.size() - (tooMany ? OF_A_CLIENT : MESSAGES)))
+                .sorted(Comparator.comparingLong(OwnerPortalData::sentMicros))
+                .limit(
+                        Math.max(
+                                0,
+                                among.size() - (tooMany ? MAX_MESSAGES_PER_CLIENT : MAX_MESSAGES)))
                 .map(Resource::id)
                 .toList();
     }
 
     /** The ids of the notes whose account or client is gone. */
-    public static List<UUID> stale(ClusterState state) {
+    public static List<UUID> orphanedNotes(ClusterState state) {
         return state.resources(Resource.Type.OWNER_NOTE).stream()
                 .map(VersionedResource::resource)
-                .filter(note -> state.resource(subject(note)).isEmpty())
+                .filter(note -> state.resource(subjectId(note)).isEmpty())
                 .map(Resource::id)
                 .toList();
     }

@@ -21,33 +21,35 @@ import java.util.Optional;
 /** Queries on the cluster state about storage pools. Pure. */
 public final class PoolQueries {
     /** Caches the parsed pools until the list of pool resources changes. */
-    private static final DerivedValueCache.Key<List<PoolResource>> READ =
+    private static final DerivedValueCache.Key<List<PoolResource>> CACHE_KEY =
             new DerivedValueCache.Key<>();
 
     private PoolQueries() {}
 
     /** Returns the pools of both sites. */
-    public static List<PoolResource> of(ClusterState state) {
+    public static List<PoolResource> all(ClusterState state) {
         var all = state.resources(Resource.Type.POOL);
         return all.derived()
-                .get(READ, () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
+                .get(
+                        CACHE_KEY,
+                        () -> all.stream().map(one -> PoolResource.of(one.resource())).toList());
     }
 
     /** Returns the pool behind a storage address. */
-    public static Optional<PoolResource> at(ClusterState state, Endpoint storage) {
-        return of(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
+    public static Optional<PoolResource> poolAt(ClusterState state, Endpoint storage) {
+        return all(state).stream().filter(pool -> pool.storage().equals(storage)).findFirst();
     }
 
     /** The members of a pool that the leader has recorded as absent. */
-    public static List<AbsentMember> absent(ClusterState state, PoolResource pool) {
+    public static List<AbsentMember> absentMembers(ClusterState state, PoolResource pool) {
         return state.resource(Resource.Type.POOL, pool.storage().toString())
                 .map(stored -> AbsentMember.of(stored.resource()))
                 .orElse(List.of());
     }
 
     /** Returns the placement map for a storage address; empty if the store at that address is the only member. */
-    public static Optional<PoolMap> map(ClusterState state, Endpoint storage) {
-        return at(state, storage)
+    public static Optional<PoolMap> poolMap(ClusterState state, Endpoint storage) {
+        return poolAt(state, storage)
                 .map(PoolResource::map)
                 .filter(map ->
                         map.members().size() > 1
@@ -56,32 +58,32 @@ public final class PoolQueries {
 
     /** Returns every store that may hold data of a storage address. */
     public static List<Endpoint> stores(ClusterState state, Endpoint storage) {
-        return at(state, storage)
+        return poolAt(state, storage)
                 .map(pool -> pool.members().stream().map(PoolMap.Member::endpoint).toList())
                 .orElse(List.of(storage));
     }
 
     /** Returns the pool that a store is a member of, or else the pool named by its address. */
-    public static Optional<PoolResource> ofStore(ClusterState state, Endpoint own) {
-        for (PoolResource pool : of(state)) {
-            if (pool.members().stream().anyMatch(member -> member.endpoint().equals(own))) {
+    public static Optional<PoolResource> ofStore(ClusterState state, Endpoint store) {
+        for (PoolResource pool : all(state)) {
+            if (pool.members().stream().anyMatch(member -> member.endpoint().equals(store))) {
                 return Optional.of(pool);
             }
         }
-        return at(state, own);
+        return poolAt(state, store);
     }
 
     /** Whether a store is on its way out of its pool, and so gets no new piece. */
-    public static boolean isLeaving(ClusterState state, Endpoint own) {
-        return ofStore(state, own).stream()
+    public static boolean isLeaving(ClusterState state, Endpoint store) {
+        return ofStore(state, store).stream()
                 .flatMap(pool -> pool.leaving().stream())
-                .anyMatch(member -> member.endpoint().equals(own));
+                .anyMatch(member -> member.endpoint().equals(store));
     }
 
     /** Returns the storage address under which a store is used; empty if it has left the pool named by its own address. */
-    public static Optional<Endpoint> nameOf(ClusterState state, Endpoint own) {
-        Endpoint name = ofStore(state, own).map(PoolResource::storage).orElse(own);
-        return Optional.of(name).filter(_ -> stores(state, name).contains(own));
+    public static Optional<Endpoint> storageAddressOf(ClusterState state, Endpoint store) {
+        Endpoint name = ofStore(state, store).map(PoolResource::storage).orElse(store);
+        return Optional.of(name).filter(_ -> stores(state, name).contains(store));
     }
 
     /**
@@ -90,12 +92,12 @@ public final class PoolQueries {
      * @return the members by pool address
      * @throws ApiException REFUSED for an invalid configuration
      */
-    public static Map<Endpoint, List<PoolMap.Member>> wished(
-            StateQueries lookup, DeviceResource device) {
-        Map<Endpoint, List<PoolMap.Member>> wished = new LinkedHashMap<>();
+    public static Map<Endpoint, List<PoolMap.Member>> configuredMembers(
+            StateQueries queries, DeviceResource device) {
+        Map<Endpoint, List<PoolMap.Member>> configured = new LinkedHashMap<>();
         for (String id : device.storages()) {
             NodeAddress node =
-                    lookup.mbr()
+                    queries.mbr()
                             .node(id)
                             .filter(found -> found.roles().contains(NodeConfig.STORAGE))
                             .orElseThrow(() ->
@@ -103,16 +105,16 @@ public final class PoolQueries {
                                             device,
                                             "there is no node " + id + " with a storage",
                                             "Add one: holdfast node add --help"));
-            Site site = lookup.mbr().siteOf(id).orElseThrow();
+            Site site = queries.mbr().siteOf(id).orElseThrow();
             Endpoint name =
-                    lookup.at(device.storage(), site)
+                    queries.addressAt(device.storage(), site)
                             .filter(at ->
-                                    lookup.mbr()
+                                    queries.mbr()
                                                     .nodeAt(at.host())
                                                     .flatMap(there ->
-                                                            lookup.mbr().siteOf(there.id()))
+                                                            queries.mbr().siteOf(there.id()))
                                                     .equals(Optional.of(site))
-                                            || at(lookup.state(), at).isPresent())
+                                            || poolAt(queries.state(), at).isPresent())
                             .orElseThrow(() ->
                                     refused(
                                             device,
@@ -121,26 +123,26 @@ public final class PoolQueries {
                                                     + " serves "
                                                     + device.storage(),
                                             "See: holdfast replication list"));
-            Endpoint own = Endpoint.of(node.host(), name.requirePort());
+            Endpoint store = Endpoint.of(node.host(), name.requirePort());
             boolean ofAnotherPool =
-                    of(lookup.state()).stream()
+                    all(queries.state()).stream()
                             .anyMatch(pool ->
                                     !pool.storage().equals(name) && pool.member(id).isPresent());
             boolean ofAnotherDevice =
-                    !own.equals(name)
-                            && lookup.devices().stream()
+                    !store.equals(name)
+                            && queries.devices().stream()
                                     .filter(other -> !other.name().equals(device.name()))
                                     .anyMatch(other ->
-                                            lookup.at(other.storage(), site)
-                                                    .equals(Optional.of(own)));
+                                            queries.addressAt(other.storage(), site)
+                                                    .equals(Optional.of(store)));
             if (ofAnotherPool || ofAnotherDevice) {
                 throw refused(
                         device,
                         "the storage of node " + id + " serves another device",
                         "A store belongs to one pool; see: holdfast storage pool");
             }
-            List<PoolMap.Member> members = wished.computeIfAbsent(name, _ -> new ArrayList<>());
-            members.add(new PoolMap.Member(id, own));
+            List<PoolMap.Member> members = configured.computeIfAbsent(name, _ -> new ArrayList<>());
+            members.add(new PoolMap.Member(id, store));
             if (members.size() > PoolMap.MAX_MEMBERS) {
                 throw refused(
                         device,
@@ -148,16 +150,16 @@ public final class PoolQueries {
                         "Name fewer, or make another device");
             }
         }
-        return wished;
+        return configured;
     }
 
     /** Refuses a device whose pool configuration is impossible, or conflicts with another device's. */
-    public static void requirePossible(StateQueries lookup, DeviceResource device) {
-        Map<Endpoint, List<PoolMap.Member>> wished = wished(lookup, device);
-        for (DeviceResource other : lookup.devices()) {
+    public static void requireValid(StateQueries queries, DeviceResource device) {
+        Map<Endpoint, List<PoolMap.Member>> configured = configuredMembers(queries, device);
+        for (DeviceResource other : queries.devices()) {
             for (Site site : List.of(Site.LOCAL, Site.DR)) {
                 Optional<Endpoint> name =
-                        lookup.at(other.storage(), site).filter(wished::containsKey);
+                        queries.addressAt(other.storage(), site).filter(configured::containsKey);
                 if (other.name().equals(device.name()) || name.isEmpty()) {
                     continue;
                 }
@@ -168,7 +170,7 @@ public final class PoolQueries {
                             "A pool keeps nothing in a bucket");
                 }
                 if (other.storages().stream()
-                        .anyMatch(id -> lookup.mbr().siteOf(id).equals(Optional.of(site)))) {
+                        .anyMatch(id -> queries.mbr().siteOf(id).equals(Optional.of(site)))) {
                     throw refused(
                             device,
                             "device "
@@ -182,10 +184,10 @@ public final class PoolQueries {
         }
     }
 
-    private static ApiException refused(DeviceResource device, String why, String next) {
+    private static ApiException refused(DeviceResource device, String reason, String advice) {
         return new ApiException(
                 ApiException.Kind.REFUSED,
-                "Refused the storages of device '" + device.name() + "': " + why,
-                next);
+                "Refused the storages of device '" + device.name() + "': " + reason,
+                advice);
     }
 }

@@ -31,31 +31,31 @@ import org.slf4j.LoggerFactory;
 public final class RaftClusterStateStore implements ClusterStateStore {
     private static final Logger LOG = LoggerFactory.getLogger(RaftClusterStateStore.class);
 
-    private static final Duration WHILE = Duration.ofMillis(20);
-    private static final Duration ELECTION_LIMIT = Duration.ofSeconds(20);
+    private static final Duration ACK_WAIT_SLICE = Duration.ofMillis(20);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
 
     private final RaftHost raft;
     private final Supplier<Epoch> epoch;
-    private final Consumer<Epoch> higherEpoch;
+    private final Consumer<Epoch> higherEpochListener;
     private final SecurityAlarmSink alarms;
-    private final MixedVersionGuard oldNodes;
+    private final MixedVersionGuard versionGuard;
     private volatile UUID lineage;
-    private volatile SiteAckProgress acknowledged = SiteAckProgress.NOTHING;
-    private volatile ClusterState last = ClusterState.empty();
+    private volatile SiteAckProgress ackProgress = SiteAckProgress.NOT_LEADER;
+    private volatile ClusterState lastKnownState = ClusterState.empty();
 
     public RaftClusterStateStore(
             RaftHost raft,
             UUID lineage,
             Supplier<Epoch> epoch,
-            Consumer<Epoch> higherEpoch,
+            Consumer<Epoch> higherEpochListener,
             SecurityAlarmSink alarms,
-            MixedVersionGuard oldNodes) {
+            MixedVersionGuard versionGuard) {
         this.raft = raft;
         this.lineage = lineage;
         this.epoch = epoch;
-        this.higherEpoch = higherEpoch;
+        this.higherEpochListener = higherEpochListener;
         this.alarms = alarms;
-        this.oldNodes = oldNodes;
+        this.versionGuard = versionGuard;
     }
 
     /** The lineage that is written to. */
@@ -65,21 +65,21 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     @Override
-    public void use(UUID newLineage) {
+    public void useLineage(UUID newLineage) {
         lineage = newLineage;
     }
 
-    public MixedVersionGuard oldNodes() {
-        return oldNodes;
+    public MixedVersionGuard versionGuard() {
+        return versionGuard;
     }
 
     /** Sets the tracker of both sites' acknowledgements for this node's current leadership. */
-    public void acknowledged(SiteAckProgress now) {
-        acknowledged = now;
+    public void setAckProgress(SiteAckProgress progress) {
+        ackProgress = progress;
     }
 
-    public SiteAckProgress acknowledged() {
-        return acknowledged;
+    public SiteAckProgress ackProgress() {
+        return ackProgress;
     }
 
     /** Returns the locally applied state, which may be stale. While no lineage is open, returns the last known state. */
@@ -88,17 +88,17 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         try {
             ClusterState now = raft.state(lineage);
             if (now.isSeeded()) {
-                last = now;
+                lastKnownState = now;
             }
         } catch (SubmitException.Unavailable e) {
             LOG.trace("no lineage is open", e);
         }
-        return last;
+        return lastKnownState;
     }
 
     /** Sets the state to return while no lineage is open. */
-    public void remember(ClusterState known) {
-        last = known;
+    public void setLastKnownState(ClusterState known) {
+        lastKnownState = known;
     }
 
     @Override
@@ -112,11 +112,11 @@ public final class RaftClusterStateStore implements ClusterStateStore {
 
     /** Returns the newest index that is durable at the other site; -1 if none, or if this node is not the leader. */
     public long protectedIndex() {
-        return acknowledged.protectedIndex();
+        return ackProgress.protectedIndex();
     }
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
         return raft.isLeader(lineage);
     }
 
@@ -128,16 +128,18 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     public CommittedWrite submit(StateCommand command) {
         return submit(
                 command,
-                Caller.operation().map(id -> onceFor(id, command)).orElseGet(UUID::randomUUID));
+                Caller.operation()
+                        .map(id -> operationIdFor(id, command))
+                        .orElseGet(UUID::randomUUID));
     }
 
-    private static UUID onceFor(UUID request, StateCommand command) {
+    private static UUID operationIdFor(UUID request, StateCommand command) {
         CommandEntry entry = new CommandEntry(request, new Epoch(1, Site.LOCAL), 0, command);
         return UUID.nameUUIDFromBytes(entry.toBytes().toByteArray());
     }
 
     /** Writes an audit note once per operation, and returns whether this was the first time. */
-    public boolean isFirst(StateCommand.AuditNote note, UUID operation) {
+    public boolean recordIfFirst(StateCommand.AuditNote note, UUID operation) {
         long before = appliedIndex();
         byte[] name = ("first/" + operation).getBytes(StandardCharsets.UTF_8);
         return submit(note, UUID.nameUUIDFromBytes(name)).index() > before;
@@ -154,14 +156,14 @@ public final class RaftClusterStateStore implements ClusterStateStore {
     }
 
     private CommittedWrite submit(Epoch proposer, StateCommand command, UUID operation) {
-        oldNodes.requireKnown(command);
+        versionGuard.requireSupported(command);
         try {
             CommittedWrite written =
                     RaftHost.await(raft.submit(lineage, proposer, command, operation));
             if (written.reply() instanceof CommandReply.Refused refused) {
-                throw refused(refused);
+                throw toApiException(refused);
             }
-            note(command, written);
+            trackWrite(command, written);
             return written;
         } catch (SubmitException.Unavailable e) {
             throw new ApiException(
@@ -177,14 +179,14 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         }
     }
 
-    private void note(StateCommand command, CommittedWrite written) {
+    private void trackWrite(StateCommand command, CommittedWrite written) {
         if (command instanceof StateCommand.JobOpened opened) {
-            acknowledged.recorded(written.lineage(), opened.job().id(), written.index());
+            ackProgress.recordJobIndex(written.lineage(), opened.job().id(), written.index());
         } else if (command instanceof StateCommand.JobEnded ended) {
-            acknowledged.recorded(written.lineage(), ended.job(), written.index());
+            ackProgress.recordJobIndex(written.lineage(), ended.job(), written.index());
         }
-        if (NEWEST.isBound()) {
-            NEWEST.get().accept(written);
+        if (NEWEST_WRITE.isBound()) {
+            NEWEST_WRITE.get().accept(written);
         }
     }
 
@@ -208,12 +210,12 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         }
     }
 
-    private static final ScopedValue<Newest> NEWEST = ScopedValue.newInstance();
+    private static final ScopedValue<Newest> NEWEST_WRITE = ScopedValue.newInstance();
 
     /** Runs an action on this thread, and returns its result with the newest log entry that it wrote. */
-    public <T> WriteResult<T> noting(Supplier<T> what) {
+    public <T> WriteResult<T> trackWritesOf(Supplier<T> action) {
         Newest newest = new Newest();
-        T result = ScopedValue.where(NEWEST, newest).call(what::get);
+        T result = ScopedValue.where(NEWEST_WRITE, newest).call(action::get);
         CommittedWrite written = newest.written;
         return written == null
                 ? new WriteResult<>(result, lineage, appliedIndex())
@@ -225,7 +227,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
         submit(parent, change, operation);
     }
 
-    private ApiException refused(CommandReply.Refused refused) {
+    private ApiException toApiException(CommandReply.Refused refused) {
         ApiException.Kind kind =
                 switch (refused.code()) {
                     case STALE_EPOCH -> ApiException.Kind.STALE_EPOCH;
@@ -248,7 +250,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
             } catch (ApiException e) {
                 switch (e.kind()) {
                     case UNKNOWN, UNAVAILABLE -> {
-                        if (!leads()) {
+                        if (!isLeader()) {
                             LOG.info(
                                     "Left to the next leader: {}",
                                     command.getClass().getSimpleName());
@@ -274,17 +276,18 @@ public final class RaftClusterStateStore implements ClusterStateStore {
      * @throws ApiException if it is refused, or there is no leader within {@link #ELECTION_TIMEOUT}
      */
     @Override
-    public void submitOnceLed(StateCommand command, UUID operation) throws InterruptedException {
-        long deadline = System.nanoTime() + ELECTION_LIMIT.toNanos();
+    public void submitAfterElection(StateCommand command, UUID operation)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + ELECTION_TIMEOUT.toNanos();
         while (true) {
             try {
                 submit(command, operation);
                 return;
             } catch (ApiException e) {
-                boolean later =
+                boolean retryable =
                         e.kind() == ApiException.Kind.UNAVAILABLE
                                 || e.kind() == ApiException.Kind.UNKNOWN;
-                if (!later || System.nanoTime() > deadline) {
+                if (!retryable || System.nanoTime() > deadline) {
                     throw e;
                 }
                 Thread.sleep(50);
@@ -302,7 +305,7 @@ public final class RaftClusterStateStore implements ClusterStateStore {
                 return false;
             }
             // Wait in short slices, because a change of leadership replaces the tracker.
-            acknowledged.await(index, Duration.ofNanos(Math.min(left, WHILE.toNanos())));
+            ackProgress.await(index, Duration.ofNanos(Math.min(left, ACK_WAIT_SLICE.toNanos())));
         }
         return true;
     }
@@ -313,15 +316,15 @@ public final class RaftClusterStateStore implements ClusterStateStore {
      *
      * @param source names the refusing service in the alarm
      */
-    public void refusedBy(String who, RemoteException.Refused refusal) {
+    public void onRefusal(String source, RemoteException.Refused refusal) {
         Epoch own = epoch.get();
         refusal.maxEpoch()
                 .ifPresent(seen -> {
                     if (seen.mayFollow(own)) {
-                        higherEpoch.accept(seen);
+                        higherEpochListener.accept(seen);
                     } else {
                         alarms.raise(
-                                who,
+                                source,
                                 SecurityAlarmSink.IMPOSSIBLE_EPOCH,
                                 "It says that it has obeyed epoch " + seen + ", here it is " + own);
                     }

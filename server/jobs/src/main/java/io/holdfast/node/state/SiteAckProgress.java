@@ -21,44 +21,44 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SiteAckProgress {
     /** The instance for a node that is not the leader. It reports no acknowledgements. */
-    public static final SiteAckProgress NOTHING = new SiteAckProgress(null, -1);
+    public static final SiteAckProgress NOT_LEADER = new SiteAckProgress(null, -1);
 
     private static final int MAX_JOBS = 10_000;
 
-    private final @Nullable SiteAckWaiter watch;
-    private final @Nullable SiteAckTracker book;
-    private final Map<UUID, Long> jobs = new HashMap<>();
+    private final @Nullable SiteAckWaiter ackWaiter;
+    private final @Nullable SiteAckTracker ackTracker;
+    private final Map<UUID, Long> indexByJob = new HashMap<>();
 
     /** The log entries of jobs that are not in {@link #indexByJob} are at or below this index. */
-    private long floor;
+    private long floorIndex;
 
     /** @param floorIndex the applied index when this node became leader */
-    public SiteAckProgress(@Nullable SiteAckWaiter watch, long floor) {
-        this.watch = watch;
-        this.book = watch == null ? null : watch.book();
-        this.floor = floor;
+    public SiteAckProgress(@Nullable SiteAckWaiter ackWaiter, long floorIndex) {
+        this.ackWaiter = ackWaiter;
+        this.ackTracker = ackWaiter == null ? null : ackWaiter.book();
+        this.floorIndex = floorIndex;
     }
 
     /** Newest index that a quorum of each site has; -1 for none. */
     public long protectedIndex() {
-        return book == null ? -1 : book.protectedIndex();
+        return ackTracker == null ? -1 : ackTracker.protectedIndex();
     }
 
     /** Waits until {@link #protectedIndex} reaches an index, and returns whether it did so in time. */
-    public boolean await(long index, Duration most) throws InterruptedException {
-        SiteAckWaiter known = watch;
+    public boolean await(long index, Duration timeout) throws InterruptedException {
+        SiteAckWaiter known = ackWaiter;
         if (known == null) {
-            Thread.sleep(most);
+            Thread.sleep(timeout);
             return false;
         }
         CompletableFuture<Long> reached = known.whenProtected(index);
         try {
-            reached.get(Math.max(0, most.toNanos()), TimeUnit.NANOSECONDS);
+            reached.get(Math.max(0, timeout.toNanos()), TimeUnit.NANOSECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;
         } catch (CancellationException e) {
-            Thread.sleep(most); // leadership was lost; keeps a looping caller from spinning
+            Thread.sleep(timeout); // leadership was lost; keeps a looping caller from spinning
             return false;
         } catch (ExecutionException e) {
             throw new IllegalStateException("a watch completes or is cancelled", e);
@@ -68,28 +68,33 @@ public final class SiteAckProgress {
     }
 
     /** Newest index that a quorum of the other site has; -1 for none. */
-    public long otherSite() {
-        return book == null ? -1 : book.otherSiteIndex();
+    public long otherSiteIndex() {
+        return ackTracker == null ? -1 : ackTracker.otherSiteIndex();
     }
 
     /** Newest index that a quorum of this site has, not counting this leader. */
-    public long ownSite(long applied) {
-        return book == null ? applied : Math.min(applied, book.ownSiteIndex());
+    public long ownSiteIndex(long appliedIndex) {
+        return ackTracker == null
+                ? appliedIndex
+                : Math.min(appliedIndex, ackTracker.ownSiteIndex());
     }
 
     /** Records the index of a job's newest log entry. */
-    synchronized void recorded(UUID lineage, UUID job, long index) {
-        if (book == null || !book.lineage().equals(lineage)) {
+    synchronized void recordJobIndex(UUID lineage, UUID job, long index) {
+        if (ackTracker == null || !ackTracker.lineage().equals(lineage)) {
             return;
         }
-        if (jobs.size() >= MAX_JOBS) {
-            floor =
+        if (indexByJob.size() >= MAX_JOBS) {
+            floorIndex =
                     Math.max(
-                            floor,
-                            jobs.values().stream().mapToLong(Long::longValue).max().orElse(0));
-            jobs.clear();
+                            floorIndex,
+                            indexByJob.values().stream()
+                                    .mapToLong(Long::longValue)
+                                    .max()
+                                    .orElse(0));
+            indexByJob.clear();
         }
-        jobs.merge(job, index, Math::max);
+        indexByJob.merge(job, index, Math::max);
     }
 
     /**
@@ -97,16 +102,16 @@ public final class SiteAckProgress {
      *
      * @param appliedIndex used for an entry that another node wrote
      */
-    public boolean isRecorded(JobRecord job, LongSupplier applied) {
+    public boolean isJobReplicated(JobRecord job, LongSupplier appliedIndex) {
         long index;
         synchronized (this) {
-            Long known = jobs.get(job.id());
-            if (known == null && job.recovered() && book != null) {
-                known = applied.getAsLong();
-                jobs.put(job.id(), known);
+            Long known = indexByJob.get(job.id());
+            if (known == null && job.recovered() && ackTracker != null) {
+                known = appliedIndex.getAsLong();
+                indexByJob.put(job.id(), known);
             }
-            index = known == null ? floor : known;
+            index = known == null ? floorIndex : known;
         }
-        return book != null && protectedIndex() >= index;
+        return ackTracker != null && protectedIndex() >= index;
     }
 }

@@ -46,42 +46,49 @@ import org.slf4j.LoggerFactory;
  */
 public final class StateQueries {
     private static final Logger LOG = LoggerFactory.getLogger(StateQueries.class);
-    private static final Pattern SUBJECT =
+    private static final Pattern SUBJECT_PATTERN =
             Pattern.compile("holdfast://[0-9a-f-]{36}/[a-z]+/[^\\s:,]+|agent ([0-9a-f-]{36})");
 
     /** Caches the parsed clients until the list of client resources changes. */
-    private static final DerivedValueCache.Key<List<Client>> LISTED = new DerivedValueCache.Key<>();
+    private static final DerivedValueCache.Key<List<Client>> CLIENTS_CACHE_KEY =
+            new DerivedValueCache.Key<>();
 
     private final ClusterState state;
     private final EndpointSiteMap placement;
 
-    private final Map<String, GroupResource> groups = new ConcurrentHashMap<>();
+    private final Map<String, GroupResource> groupsByName = new ConcurrentHashMap<>();
 
-    private final Map<String, Optional<ScheduleResource>> schedules = new ConcurrentHashMap<>();
+    private final Map<String, Optional<ScheduleResource>> schedulesByName =
+            new ConcurrentHashMap<>();
 
-    private final Map<String, PolicyResource> policies = new ConcurrentHashMap<>();
+    private final Map<String, PolicyResource> policiesByGroup = new ConcurrentHashMap<>();
 
     /** The only clients that {@link #clients} lists; null for all. */
-    private final @Nullable List<UUID> only;
+    private final @Nullable List<UUID> visibleClients;
 
     /** Overrides the recorded survivors, unless null. */
-    private final @Nullable Set<UUID> assumed;
+    private final @Nullable Set<UUID> assumedSurvivors;
 
     private StateQueries(
-            ClusterState state, @Nullable List<UUID> only, @Nullable Set<UUID> assumed) {
-        this(state, only, assumed, state.epoch().site());
+            ClusterState state,
+            @Nullable List<UUID> visibleClients,
+            @Nullable Set<UUID> assumedSurvivors) {
+        this(state, visibleClients, assumedSurvivors, state.epoch().site());
     }
 
     private StateQueries(
-            ClusterState state, @Nullable List<UUID> only, @Nullable Set<UUID> assumed, Site site) {
-        this.assumed = assumed;
+            ClusterState state,
+            @Nullable List<UUID> visibleClients,
+            @Nullable Set<UUID> assumedSurvivors,
+            Site site) {
+        this.assumedSurvivors = assumedSurvivors;
         this.state = state;
-        this.only = only;
-        this.placement = new EndpointSiteMap(site, overrides());
+        this.visibleClients = visibleClients;
+        this.placement = new EndpointSiteMap(site, storageOverrides());
     }
 
     /** Maps the addresses of failed-over storages, and of their devices, to the site that serves them. */
-    private Map<Endpoint, Site> overrides() {
+    private Map<Endpoint, Site> storageOverrides() {
         Map<Endpoint, Site> overrides = new HashMap<>();
         for (FailedOverStorage move : state.storageMoves()) {
             if (move.isActive()) {
@@ -95,35 +102,35 @@ public final class StateQueries {
         return overrides;
     }
 
-    public static StateQueries in(ClusterState state) {
+    public static StateQueries of(ClusterState state) {
         return new StateQueries(state, null, null);
     }
 
     /** Returns a view whose {@link #clients} lists only these, so that per-client computations cover no others. */
-    public StateQueries only(List<UUID> clients) {
-        return new StateQueries(state, clients, assumed);
+    public StateQueries restrictedTo(List<UUID> clients) {
+        return new StateQueries(state, clients, assumedSurvivors);
     }
 
     /** Returns a view in which the own agents of exactly these clients answer DR. */
-    public StateQueries assuming(Set<UUID> answering) {
-        return new StateQueries(state, only, answering);
+    public StateQueries withSurvivors(Set<UUID> survivors) {
+        return new StateQueries(state, visibleClients, survivors);
     }
 
     /** Returns a view that resolves addresses as if a site were active. */
     public StateQueries resolvingAt(Site site) {
-        return new StateQueries(state, only, assumed, site);
+        return new StateQueries(state, visibleClients, assumedSurvivors, site);
     }
 
     /** Whether {@link #clients} lists only a subset. */
-    public boolean isNarrowed() {
-        return only != null;
+    public boolean isRestricted() {
+        return visibleClients != null;
     }
 
     /** A client resource with its id. */
     public record Client(UUID id, ClientResource view) {}
 
     /** How long each site keeps what a client backs up. */
-    public record SiteRetention(Retention local, Retention dr, boolean drMayGoFirst) {
+    public record SiteRetention(Retention local, Retention dr, boolean drMayExpireFirst) {
         private static final SiteRetention FOREVER =
                 new SiteRetention(Retention.FOREVER, Retention.FOREVER, false);
 
@@ -138,11 +145,11 @@ public final class StateQueries {
         public boolean keepsAllOf(SiteRetention other) {
             return local.keepsAllOf(other.local)
                     && dr.keepsAllOf(other.dr)
-                    && (other.drMayGoFirst || !drMayGoFirst);
+                    && (other.drMayExpireFirst || !drMayExpireFirst);
         }
 
         /** Whether at least one site never expires a piece. */
-        public boolean somewhereForever() {
+        public boolean isForeverAtAnySite() {
             return local.forever() || dr.forever();
         }
     }
@@ -163,9 +170,9 @@ public final class StateQueries {
     /** The client of a name or an id. */
     public Client client(String nameOrId) {
         return state.resource(Resource.Type.CLIENT, nameOrId)
-                .or(() -> uuid(nameOrId).flatMap(state::resource))
+                .or(() -> parseUuid(nameOrId).flatMap(state::resource))
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
-                .map(StateQueries::read)
+                .map(StateQueries::toClient)
                 .orElseThrow(() ->
                         new ApiException(
                                 ApiException.Kind.NOT_FOUND,
@@ -176,11 +183,11 @@ public final class StateQueries {
     public Optional<Client> client(UUID id) {
         return state.resource(id)
                 .filter(r -> r.resource().type() == Resource.Type.CLIENT)
-                .map(StateQueries::read);
+                .map(StateQueries::toClient);
     }
 
     /** Converts a certificate URI to {@code client NAME}, {@code node d1} or the like. Other text is returned unchanged. */
-    public String subject(String uri) {
+    public String displayName(String uri) {
         PeerIdentity peer;
         try {
             peer = PeerIdentity.parse(uri);
@@ -189,7 +196,7 @@ public final class StateQueries {
         }
         return peer.role().equals(PeerIdentity.AGENT)
                 ? "client "
-                        + uuid(peer.id())
+                        + parseUuid(peer.id())
                                 .flatMap(this::client)
                                 .map(c -> c.view().name())
                                 .orElse(peer.id())
@@ -197,39 +204,41 @@ public final class StateQueries {
     }
 
     /** Replaces the certificate URIs and agent ids in a message with display names. */
-    public String readable(String message) {
-        return SUBJECT.matcher(message)
+    public String withDisplayNames(String message) {
+        return SUBJECT_PATTERN
+                .matcher(message)
                 .replaceAll(found ->
                         Matcher.quoteReplacement(
                                 found.group(1) == null
-                                        ? subject(found.group())
-                                        : uuid(found.group(1))
+                                        ? displayName(found.group())
+                                        : parseUuid(found.group(1))
                                                 .flatMap(this::client)
                                                 .map(c -> "client " + c.view().name())
                                                 .orElse(found.group())));
     }
 
     public List<Client> clients() {
-        if (only != null) {
-            return only.stream().flatMap(id -> client(id).stream()).toList();
+        if (visibleClients != null) {
+            return visibleClients.stream().flatMap(id -> client(id).stream()).toList();
         }
         var all = state.resources(Resource.Type.CLIENT);
-        return all.derived().get(LISTED, () -> all.stream().map(StateQueries::read).toList());
+        return all.derived()
+                .get(CLIENTS_CACHE_KEY, () -> all.stream().map(StateQueries::toClient).toList());
     }
 
-    private static Client read(VersionedResource client) {
+    private static Client toClient(VersionedResource client) {
         return new Client(client.resource().id(), client.asClient());
     }
 
     public GroupResource group(Client client) {
-        return groups.computeIfAbsent(
+        return groupsByName.computeIfAbsent(
                 client.view().group(),
-                name -> GroupResource.of(named(Resource.Type.GROUP, name, client)));
+                name -> GroupResource.of(requireResource(Resource.Type.GROUP, name, client)));
     }
 
     /** Returns the schedule of a client's group, if it exists. */
     public Optional<ScheduleResource> schedule(Client client) {
-        return schedules.computeIfAbsent(
+        return schedulesByName.computeIfAbsent(
                 group(client).schedule(),
                 name ->
                         state.resource(Resource.Type.SCHEDULE, name)
@@ -237,15 +246,16 @@ public final class StateQueries {
     }
 
     public PolicyResource policy(Client client) {
-        return policies.computeIfAbsent(
+        return policiesByGroup.computeIfAbsent(
                 client.view().group(),
                 _ ->
                         PolicyResource.of(
-                                named(Resource.Type.POLICY, group(client).policy(), client)));
+                                requireResource(
+                                        Resource.Type.POLICY, group(client).policy(), client)));
     }
 
     /** Returns a client's retention at each site; forever if the client, its group or its policy is gone. */
-    public SiteRetention keeping(UUID client) {
+    public SiteRetention retentionOf(UUID client) {
         try {
             return client(client)
                     .map(c -> SiteRetention.of(policy(c)))
@@ -257,7 +267,7 @@ public final class StateQueries {
     }
 
     /** Returns when a client's retention was last changed; 0 for never. */
-    public long ruledMicros(UUID client) {
+    public long retentionChangedMicros(UUID client) {
         Optional<VersionedResource> group =
                 client(client).flatMap(c -> state.resource(Resource.Type.GROUP, c.view().group()));
         Optional<VersionedResource> policy =
@@ -271,7 +281,8 @@ public final class StateQueries {
     }
 
     public DeviceResource device(Client client) {
-        return DeviceResource.of(named(Resource.Type.DEVICE, group(client).device(), client));
+        return DeviceResource.of(
+                requireResource(Resource.Type.DEVICE, group(client).device(), client));
     }
 
     public List<DeviceResource> devices() {
@@ -283,7 +294,7 @@ public final class StateQueries {
 
     public CatalogResource catalog(Client client) {
         String name = client.view().catalog().orElseGet(() -> mbr().defaultCatalog());
-        return CatalogResource.of(named(Resource.Type.CATALOG, name, client));
+        return CatalogResource.of(requireResource(Resource.Type.CATALOG, name, client));
     }
 
     /** Every catalog that has an address at the local site. */
@@ -300,12 +311,12 @@ public final class StateQueries {
         return catalogs().stream().map(CatalogResource::address).toList();
     }
 
-    public DomainKeyResource key(Client client) {
+    public DomainKeyResource domainKey(Client client) {
         return DomainKeyResource.of(
-                named(Resource.Type.DOMAIN_KEY, client.view().domainKey(), client));
+                requireResource(Resource.Type.DOMAIN_KEY, client.view().domainKey(), client));
     }
 
-    private Resource named(Resource.Type type, String name, Client client) {
+    private Resource requireResource(Resource.Type type, String name, Client client) {
         return state.resource(type, name)
                 .map(VersionedResource::resource)
                 .orElseThrow(() ->
@@ -334,17 +345,18 @@ public final class StateQueries {
     }
 
     /** A survivor's identifiers resolve unchanged: neither it nor the systems that they name have moved. */
-    private AddressResolution resolve(Identifier logical, EndpointSiteMap where) {
-        return isSurvivorAt(logical.endpoint(), where)
+    private AddressResolution resolve(Identifier logical, EndpointSiteMap siteMap) {
+        return isSurvivorAt(logical.endpoint(), siteMap)
                 ? new AddressResolution.Resolved(logical, List.of())
-                : followMove(logical, AddressResolver.resolve(logical, where, state.addresses()));
+                : applyNodeMove(
+                        logical, AddressResolver.resolve(logical, siteMap, state.addresses()));
     }
 
-    private AddressResolution followMove(Identifier logical, AddressResolution resolution) {
+    private AddressResolution applyNodeMove(Identifier logical, AddressResolution resolution) {
         if (!(resolution instanceof AddressResolution.Resolved(Identifier at, var rewrites))) {
             return resolution;
         }
-        Endpoint now = followMove(logical.endpoint(), at.endpoint());
+        Endpoint now = applyNodeMove(logical.endpoint(), at.endpoint());
         if (now.equals(at.endpoint())) {
             return resolution;
         }
@@ -360,7 +372,7 @@ public final class StateQueries {
     }
 
     /** A node's services move with it. A client does not, and may have been given the node's former host. */
-    private Endpoint followMove(Endpoint logical, Endpoint resolved) {
+    private Endpoint applyNodeMove(Endpoint logical, Endpoint resolved) {
         Endpoint now = state.mbr().map(mbr -> mbr.current(resolved)).orElse(resolved);
         boolean stays =
                 now.equals(resolved)
@@ -369,20 +381,20 @@ public final class StateQueries {
         return stays ? resolved : now;
     }
 
-    private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap where) {
-        return isSurvivorAt(local, where)
+    private Optional<Endpoint> endpoint(Endpoint local, EndpointSiteMap siteMap) {
+        return isSurvivorAt(local, siteMap)
                 ? Optional.of(local)
-                : AddressResolver.endpoint(local, where, state.addresses())
-                        .map(at -> followMove(local, at));
+                : AddressResolver.endpoint(local, siteMap, state.addresses())
+                        .map(at -> applyNodeMove(local, at));
     }
 
-    private boolean isSurvivorAt(Endpoint address, EndpointSiteMap where) {
-        return where.active() == Site.DR
+    private boolean isSurvivorAt(Endpoint address, EndpointSiteMap siteMap) {
+        return siteMap.active() == Site.DR
                 && state.addresses()
                         .clientAt(address)
                         .filter(found -> found.dr().isEmpty())
                         .flatMap(found -> state.resource(Resource.Type.CLIENT, found.name()))
-                        .filter(client -> isSurvivor(read(client)))
+                        .filter(client -> isSurvivor(toClient(client)))
                         .isPresent();
     }
 
@@ -391,11 +403,11 @@ public final class StateQueries {
      *
      * @throws ApiException REFUSED, naming an address that has no mapping
      */
-    public Identifier physical(Identifier logical) {
-        return required(resolve(logical));
+    public Identifier toPhysical(Identifier logical) {
+        return requireResolved(resolve(logical));
     }
 
-    private static Identifier required(AddressResolution resolution) {
+    private static Identifier requireResolved(AddressResolution resolution) {
         return switch (resolution) {
             case AddressResolution.Resolved resolved -> resolved.identifier();
             case AddressResolution.Refused refused ->
@@ -407,32 +419,34 @@ public final class StateQueries {
     }
 
     /** Returns the only site that still keeps a piece. Empty if both or neither do, or if that site was declared lost. */
-    public Optional<Site> keeper(UUID piece) {
+    public Optional<Site> onlySiteKeeping(UUID piece) {
         return state.keeper(piece).filter(site -> !state.isAbandoned(site) && !state.hasOneSite());
     }
 
     /** Resolves a read of a piece at the only site that keeps it, if any, and otherwise as usual. */
-    private AddressResolution resolveToRead(Identifier logical, UUID piece) {
-        return keeper(piece).map(site -> resolve(logical, site)).orElseGet(() -> resolve(logical));
+    private AddressResolution resolveForRead(Identifier logical, UUID piece) {
+        return onlySiteKeeping(piece)
+                .map(site -> resolve(logical, site))
+                .orElseGet(() -> resolve(logical));
     }
 
-    /** The physical identifier that reads a piece. @throws ApiException as {@link #physical} */
-    public Identifier physicalToRead(Identifier logical, UUID piece) {
-        return required(resolveToRead(logical, piece));
+    /** The physical identifier that reads a piece. @throws ApiException as {@link #toPhysical} */
+    public Identifier toPhysicalForRead(Identifier logical, UUID piece) {
+        return requireResolved(resolveForRead(logical, piece));
     }
 
     /** Describes how an identifier that reads a piece currently resolves. */
-    public IdentifierView viewToRead(Identifier logical, UUID piece) {
-        return view(logical, resolveToRead(logical, piece));
+    public IdentifierView viewForRead(Identifier logical, UUID piece) {
+        return view(logical, resolveForRead(logical, piece));
     }
 
     /** Where a local endpoint is served at a site; empty when nothing maps it. */
-    public Optional<Endpoint> at(Endpoint local, Site site) {
+    public Optional<Endpoint> addressAt(Endpoint local, Site site) {
         return endpoint(local, EndpointSiteMap.at(site));
     }
 
     /** Where a local endpoint is served now; empty when nothing maps it. */
-    public Optional<Endpoint> now(Endpoint local) {
+    public Optional<Endpoint> currentAddress(Endpoint local) {
         return endpoint(local, placement);
     }
 
@@ -468,10 +482,10 @@ public final class StateQueries {
 
     /** The clients that DR would back up at their own address if they answered. */
     public List<Client> possibleSurvivors() {
-        return clients().stream().filter(this::maySurvive).toList();
+        return clients().stream().filter(this::canBeSurvivor).toList();
     }
 
-    private boolean maySurvive(Client client) {
+    private boolean canBeSurvivor(Client client) {
         return lacksStandIn(client.view())
                 && !client.view().retired()
                 && !group(client).standInsOnly();
@@ -483,22 +497,24 @@ public final class StateQueries {
 
     /** Whether DR backs up and restores a client at its own address. */
     public boolean isSurvivor(Client client) {
-        return (assumed == null ? state.isSurvivor(client.id()) : assumed.contains(client.id()))
-                && maySurvive(client);
+        return (assumedSurvivors == null
+                        ? state.isSurvivor(client.id())
+                        : assumedSurvivors.contains(client.id()))
+                && canBeSurvivor(client);
     }
 
     /** Why a client is not backed up while {@code site} is active; empty when it is. */
-    public Optional<String> unbacked(Client client, Site site) {
+    public Optional<String> noBackupReason(Client client, Site site) {
         return client.view().retired()
                 ? Optional.of(
                         "RETIRED: client "
                                 + client.view().name()
                                 + " is no longer backed up; its backups can be restored until they expire")
-                : suspension(client, site);
+                : suspensionReason(client, site);
     }
 
     /** Why a client cannot be reached while {@code site} is active; empty when it can. */
-    public Optional<String> suspension(Client client, Site site) {
+    public Optional<String> suspensionReason(Client client, Site site) {
         ClientResource view = client.view();
         if (site != Site.DR || !lacksStandIn(view) || isSurvivor(client)) {
             return Optional.empty();
@@ -507,7 +523,7 @@ public final class StateQueries {
                 "SUSPENDED_IN_DR: client "
                         + view.name()
                         + " has no DR address, and "
-                        + (maySurvive(client)
+                        + (canBeSurvivor(client)
                                 ? "waits until its own agent at " + view.address() + " answers DR"
                                 : view.retired()
                                         ? "is retired"
@@ -516,12 +532,12 @@ public final class StateQueries {
     }
 
     /** The command that records who is suspended, and who is a survivor, while {@code site} is active. */
-    public StateCommand.SetSuspended suspensions(Site site) {
+    public StateCommand.SetSuspended suspensionCommand(Site site) {
         Map<UUID, String> reasons = new HashMap<>();
         for (Client client : clients()) {
             if (site == Site.DR && isSurvivor(client)) {
                 reasons.put(client.id(), StateCommand.SetSuspended.SURVIVOR);
-            } else if (unbacked(client, site).isPresent()) {
+            } else if (noBackupReason(client, site).isPresent()) {
                 // Store only the keyword, because the entry may list thousands of clients.
                 reasons.put(client.id(), client.view().retired() ? "RETIRED" : "SUSPENDED_IN_DR");
             }
@@ -529,7 +545,7 @@ public final class StateQueries {
         return new StateCommand.SetSuspended(reasons);
     }
 
-    public static Optional<UUID> uuid(String text) {
+    public static Optional<UUID> parseUuid(String text) {
         try {
             return text.length() == 36 ? Optional.of(UUID.fromString(text)) : Optional.empty();
         } catch (IllegalArgumentException e) {

@@ -11,7 +11,8 @@ import java.util.function.Function;
  */
 public final class Timing {
     /** The system clock and the production durations. */
-    public static final Timing REAL = new Timing(InstantSource.system(), wait -> wait.real);
+    public static final Timing REAL =
+            new Timing(InstantSource.system(), wait -> wait.defaultDuration);
 
     /** Waits in elapsed time, which moving the wall clock does not shorten. */
     public enum Wait {
@@ -28,10 +29,10 @@ public final class Timing {
         /** The pause before a failed alert is sent again. It doubles with each failure. */
         ALERT_RETRY(10);
 
-        private final Duration real;
+        private final Duration defaultDuration;
 
         Wait(int seconds) {
-            real = Duration.ofSeconds(seconds);
+            defaultDuration = Duration.ofSeconds(seconds);
         }
     }
 
@@ -47,7 +48,7 @@ public final class Timing {
         return clock;
     }
 
-    public Duration of(Wait wait) {
+    public Duration durationOf(Wait wait) {
         return waits.apply(wait);
     }
 
@@ -57,6 +58,6 @@ public final class Timing {
 
     public Timing with(Wait wait, Duration length) {
         Preconditions.checkArgument(length.isPositive(), "%s must be positive: %s", wait, length);
-        return new Timing(clock, asked -> asked == wait ? length : of(asked));
+        return new Timing(clock, asked -> asked == wait ? length : durationOf(asked));
     }
 }

@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteAckWaiter {
     /** How often to check for events that no acknowledgement signals: lost leadership, or a committed change to ASYNC. */
-    private static final long PAUSE_MILLIS = 10;
+    private static final long POLL_INTERVAL_MILLIS = 10;
 
     /** A few Raft heartbeats, since the passive site learns of a commit with the next one. */
     private static final long SETTLE_MILLIS = 600;
 
     /** Added to the degrade timeout, to leave time for committing the change to ASYNC. */
-    private static final Duration AFTER_DEGRADE = Duration.ofSeconds(10);
+    private static final Duration DEGRADE_MARGIN = Duration.ofSeconds(10);
 
     /** Shorter than the REST caller's timeout. */
-    private static final Duration MOST = Duration.ofSeconds(25);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(25);
 
     /** The outcome of a write, for metrics. */
     public enum Outcome {
@@ -53,7 +53,7 @@ public final class WriteAckWaiter {
         long appliedIndex();
 
         /** Returns this node's leadership status in a lineage. */
-        WriteAckRules.Lead lead(UUID lineage);
+        WriteAckRules.Lead leadership(UUID lineage);
 
         ReplicationState replication();
 
@@ -70,7 +70,7 @@ public final class WriteAckWaiter {
 
     private final Leader leader;
     private final WriteAckRules.Limits limits;
-    private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<Waiting> pendingWrites = ConcurrentHashMap.newKeySet();
     private final Map<Outcome, LongAdder> counts = new EnumMap<>(Outcome.class);
 
     /** A write in progress, compared by identity. */
@@ -83,17 +83,17 @@ public final class WriteAckWaiter {
     }
 
     /** The oldest write that was answered UNPROTECTED and has not been acknowledged since. */
-    private @Nullable Alone alone;
+    private @Nullable Alone oldestUnprotected;
 
     private record Alone(UUID lineage, long index, long micros) {}
 
-    public WriteAckWaiter(Leader leader, Duration degrade) {
+    public WriteAckWaiter(Leader leader, Duration degradeTimeout) {
         this.leader = leader;
-        Duration limit = degrade.plus(AFTER_DEGRADE);
+        Duration limit = degradeTimeout.plus(DEGRADE_MARGIN);
         this.limits =
                 new WriteAckRules.Limits(
                         WriteAckRules.SYNC_MILLIS,
-                        (limit.compareTo(MOST) < 0 ? limit : MOST).toMillis());
+                        (limit.compareTo(MAX_WAIT) < 0 ? limit : MAX_WAIT).toMillis());
         for (Outcome outcome : Outcome.values()) {
             counts.put(outcome, new LongAdder());
         }
@@ -105,7 +105,7 @@ public final class WriteAckWaiter {
     }
 
     /** Whether replication is asynchronous, so that no acknowledgement can be expected. */
-    public boolean isAway() {
+    public boolean isOtherSiteAway() {
         return switch (leader.replication()) {
             case ASYNC, ASYNC_WAIT -> true;
             case SYNC, CATCHUP -> false;
@@ -113,9 +113,9 @@ public final class WriteAckWaiter {
     }
 
     /** Whether any write has waited longer than the threshold for the other site. */
-    public boolean isOverdue(Duration inTime) {
+    public boolean hasOverdueWrite(Duration threshold) {
         long now = leader.nanoTime();
-        return waiting.stream().anyMatch(w -> now - w.sinceNanos > inTime.toNanos());
+        return pendingWrites.stream().anyMatch(w -> now - w.sinceNanos > threshold.toNanos());
     }
 
     /**
@@ -123,14 +123,14 @@ public final class WriteAckWaiter {
      *
      * @param subject names the write in the error message
      */
-    public void require(String what) {
+    public void checkAckPolicy(String subject) {
         ClusterState state = leader.state();
-        if (state.bindingPolicy() == AckPolicy.PROTECTION && isAway()) {
-            count(Outcome.REFUSED, 1);
+        if (state.bindingPolicy() == AckPolicy.PROTECTION && isOtherSiteAway()) {
+            addCount(Outcome.REFUSED, 1);
             throw new ApiException(
                     ApiException.Kind.REFUSED,
                     "Refused "
-                            + what
+                            + subject
                             + ": the cluster's ack policy is protection, and site "
                             + state.epoch().site().peer().word()
                             + " has acknowledged nothing since "
@@ -145,8 +145,8 @@ public final class WriteAckWaiter {
         }
     }
 
-    private void count(Outcome outcome, long more) {
-        java.util.Objects.requireNonNull(counts.get(outcome)).add(more);
+    private void addCount(Outcome outcome, long delta) {
+        java.util.Objects.requireNonNull(counts.get(outcome)).add(delta);
     }
 
     /**
@@ -155,49 +155,50 @@ public final class WriteAckWaiter {
      * @param policyApplies whether the ack policy applies; false for writes that handle the loss of a site
      * @throws ApiException UNKNOWN if the write may be lost, and the policy forbids acknowledging it
      */
-    public <T> Saved<T> saved(UUID lineage, long index, boolean binds, T result) {
+    public <T> Saved<T> awaitAck(UUID lineage, long index, boolean policyApplies, T result) {
         Waiting ticket = new Waiting(leader.nanoTime());
-        waiting.add(ticket);
+        pendingWrites.add(ticket);
         long began = leader.nowMicros();
         try {
             while (true) {
-                long waited = (leader.nanoTime() - ticket.sinceNanos) / 1_000_000;
-                WriteAckRules.Lead lead = leader.lead(lineage);
-                boolean leads = lead != WriteAckRules.Lead.LOST;
-                AckPolicy policy = binds ? leader.state().bindingPolicy() : AckPolicy.AVAILABILITY;
+                long waitedMillis = (leader.nanoTime() - ticket.sinceNanos) / 1_000_000;
+                WriteAckRules.Lead lead = leader.leadership(lineage);
+                boolean isLeader = lead != WriteAckRules.Lead.LOST;
+                AckPolicy policy =
+                        policyApplies ? leader.state().bindingPolicy() : AckPolicy.AVAILABILITY;
                 WriteAckRules answer =
                         WriteAckRules.of(
-                                leads
+                                isLeader
                                         && leader.protectedIndex() >= index
                                         && !leader.state().hasOneSite(),
                                 lead,
                                 leader.replication(),
                                 policy,
-                                waited,
+                                waitedMillis,
                                 limits);
                 switch (answer) {
-                    case WAIT -> leader.await(index, PAUSE_MILLIS);
+                    case WAIT -> leader.await(index, POLL_INTERVAL_MILLIS);
                     case PROTECTED -> {
-                        count(Outcome.PROTECTED, 1);
-                        return answer(Level.PROTECTED, lineage, index, result);
+                        addCount(Outcome.PROTECTED, 1);
+                        return toSaved(Level.PROTECTED, lineage, index, result);
                     }
                     case UNPROTECTED -> {
-                        count(Outcome.UNPROTECTED, 1);
-                        alone(lineage, index, began);
-                        return answer(Level.UNPROTECTED, lineage, index, result);
+                        addCount(Outcome.UNPROTECTED, 1);
+                        recordUnprotected(lineage, index, began);
+                        return toSaved(Level.UNPROTECTED, lineage, index, result);
                     }
-                    case UNKNOWN -> throw unknown(leads, waited);
+                    case UNKNOWN -> throw unknownOutcome(isLeader, waitedMillis);
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw unknown(true, 0);
+            throw unknownOutcome(true, 0);
         } finally {
-            waiting.remove(ticket);
+            pendingWrites.remove(ticket);
         }
     }
 
-    private <T> Saved<T> answer(Level level, UUID lineage, long index, T result) {
+    private <T> Saved<T> toSaved(Level level, UUID lineage, long index, T result) {
         ClusterState state = leader.state();
         return new Saved<>(
                 level,
@@ -208,38 +209,38 @@ public final class WriteAckWaiter {
                 result);
     }
 
-    private synchronized void alone(UUID lineage, long index, long micros) {
-        Alone known = alone;
+    private synchronized void recordUnprotected(UUID lineage, long index, long micros) {
+        Alone known = oldestUnprotected;
         if (known == null || !known.lineage().equals(lineage) || known.index() > index) {
-            alone = new Alone(lineage, index, micros);
+            oldestUnprotected = new Alone(lineage, index, micros);
         }
     }
 
     /** Returns the time of the oldest write that is still unprotected, but at most {@code defaultMicros}. */
-    private synchronized long aloneSince(long otherwise) {
-        Alone known = alone;
+    private synchronized long unprotectedSinceMicros(long defaultMicros) {
+        Alone known = oldestUnprotected;
         if (known == null) {
-            return otherwise;
+            return defaultMicros;
         }
-        if (leader.lead(known.lineage()) == WriteAckRules.Lead.LOST
+        if (leader.leadership(known.lineage()) == WriteAckRules.Lead.LOST
                 || leader.protectedIndex() >= known.index()) {
-            alone = null;
-            return otherwise;
+            oldestUnprotected = null;
+            return defaultMicros;
         }
-        return Math.min(otherwise, known.micros());
+        return Math.min(defaultMicros, known.micros());
     }
 
-    private ApiException unknown(boolean leads, long waited) {
-        count(Outcome.UNKNOWN, 1);
+    private ApiException unknownOutcome(boolean isLeader, long waitedMillis) {
+        addCount(Outcome.UNKNOWN, 1);
         ClusterState state = leader.state();
         return new ApiException(
                 ApiException.Kind.UNKNOWN,
                 "Saved at this site"
-                        + (leads
+                        + (isLeader
                                 ? ", but site "
                                         + state.epoch().site().peer().word()
                                         + " has not acknowledged it in "
-                                        + waited
+                                        + waitedMillis
                                         + " ms (replication is "
                                         + leader.replication()
                                         + ", ack policy "
@@ -258,15 +259,15 @@ public final class WriteAckWaiter {
     }
 
     /** Like {@link #atRisk()}, but in SYNC first waits briefly for entries in flight. */
-    public RpoAtRisk settled() {
+    public RpoAtRisk atRiskAfterSettling() {
         long applied = leader.appliedIndex();
         try {
-            for (long waited = 0;
-                    waited < SETTLE_MILLIS
+            for (long waitedMillis = 0;
+                    waitedMillis < SETTLE_MILLIS
                             && leader.replication() == ReplicationState.SYNC
                             && leader.protectedIndex() < applied;
-                    waited += PAUSE_MILLIS) {
-                leader.await(applied, PAUSE_MILLIS);
+                    waitedMillis += POLL_INTERVAL_MILLIS) {
+                leader.await(applied, POLL_INTERVAL_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -278,7 +279,9 @@ public final class WriteAckWaiter {
         RpoAtRisk risk =
                 atRisk(leader.state(), leader.protectedIndex(), applied, leader.nowMicros());
         return new RpoAtRisk(
-                Moment.of(aloneSince(risk.since().micros())), risk.changes(), risk.bytes());
+                Moment.of(unprotectedSinceMicros(risk.since().micros())),
+                risk.changes(),
+                risk.bytes());
     }
 
     /** Computes the {@link RpoAtRisk} of a cluster state. Pure. */

@@ -14,38 +14,39 @@ class AgentTimeoutsTest {
     private final AgentTimeouts timeouts = new AgentTimeouts(START);
 
     private Optional<JobState> after(Duration time) {
-        return timeouts.verdict(START + time.toNanos()).map(AgentTimeouts.Verdict::state);
+        return timeouts.verdictIfExpired(START + time.toNanos()).map(AgentTimeouts.Verdict::state);
     }
 
     @Test
     void anAgentThatTalksAndIsAskedNothingHasAllTheTime() {
-        timeouts.heard(START + Duration.ofDays(2).toNanos());
-        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE))).isEmpty();
-        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE).plusSeconds(1)))
+        timeouts.recordContact(START + Duration.ofDays(2).toNanos());
+        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE_TIMEOUT))).isEmpty();
+        assertThat(after(Duration.ofDays(2).plus(AgentTimeouts.SILENCE_TIMEOUT).plusSeconds(1)))
                 .contains(JobState.FAILED);
     }
 
     @Test
     void ofAnAgentThatNobodyCallsSilenceSaysNothing() {
         assertThat(after(Duration.ofDays(1))).isEmpty();
-        timeouts.heard(START);
-        timeouts.hungUp();
+        timeouts.recordContact(START);
+        timeouts.recordDisconnect();
         assertThat(after(Duration.ofDays(1))).isEmpty();
     }
 
     @Test
     void anAgentStopsInTimeOrTheJobEndsWithoutIt() {
-        timeouts.asked(Reason.CHECKPOINT, START);
-        timeouts.asked(Reason.CHECKPOINT, START + AgentTimeouts.STOP.toNanos());
-        assertThat(after(AgentTimeouts.STOP)).isEmpty();
-        assertThat(after(AgentTimeouts.STOP.plusSeconds(1))).contains(JobState.CHECKPOINTED);
+        timeouts.recordStopRequest(Reason.CHECKPOINT, START);
+        timeouts.recordStopRequest(Reason.CHECKPOINT, START + AgentTimeouts.STOP_TIMEOUT.toNanos());
+        assertThat(after(AgentTimeouts.STOP_TIMEOUT)).isEmpty();
+        assertThat(after(AgentTimeouts.STOP_TIMEOUT.plusSeconds(1)))
+                .contains(JobState.CHECKPOINTED);
     }
 
     @Test
     void whatSomebodyCancelsDoesNotGoOnElsewhere() {
-        timeouts.asked(Reason.ON_REQUEST, START);
-        timeouts.asked(Reason.CHECKPOINT, START);
-        assertThat(after(AgentTimeouts.STOP.plusSeconds(1))).contains(JobState.CANCELLED);
-        assertThat(AgentTimeouts.STOP).isLessThan(SwitchoverTimeouts.STOP);
+        timeouts.recordStopRequest(Reason.ON_REQUEST, START);
+        timeouts.recordStopRequest(Reason.CHECKPOINT, START);
+        assertThat(after(AgentTimeouts.STOP_TIMEOUT.plusSeconds(1))).contains(JobState.CANCELLED);
+        assertThat(AgentTimeouts.STOP_TIMEOUT).isLessThan(SwitchoverTimeouts.STOP_TIMEOUT);
     }
 }

@@ -51,10 +51,12 @@ class BackupAdmissionTest {
                         .mapToObj(n -> backup(n, false, n < 18 ? "large" : "small", Map.of()))
                         .toList();
 
-        assertThat(BackupAdmission.next(waiting, List.of(), Map.of(), 5, Map.of()))
+        assertThat(BackupAdmission.selectToStart(waiting, List.of(), Map.of(), 5, Map.of()))
                 .extracting(Backup::owner)
                 .containsExactly("large", "small", "large", "small", "large");
-        assertThat(BackupAdmission.next(waiting, List.of(), Map.of("large", 7L), 1, Map.of()))
+        assertThat(
+                        BackupAdmission.selectToStart(
+                                waiting, List.of(), Map.of("large", 7L), 1, Map.of()))
                 .as("one place, in turn")
                 .containsExactly(waiting.get(18));
     }
@@ -69,7 +71,7 @@ class BackupAdmissionTest {
                         backup(3, false, "a", Map.of("disk", 3)),
                         backup(4, false, "a", Map.of("disk", 3)));
 
-        assertThat(BackupAdmission.next(waiting, List.of(running), Map.of(), 9, Map.of()))
+        assertThat(BackupAdmission.selectToStart(waiting, List.of(running), Map.of(), 9, Map.of()))
                 .containsExactly(waiting.get(1));
     }
 
@@ -119,7 +121,7 @@ class BackupAdmissionTest {
                     backup,
                     Duration.between(
                                     OPENS,
-                                    BackupStartTimes.turn(
+                                    BackupStartTimes.dueTime(
                                             NIGHT, backup.client(), backup.critical(), OPENS))
                             .toSeconds());
         }
@@ -142,11 +144,11 @@ class BackupAdmissionTest {
                 waiting.add(coming.pop());
             }
             for (Backup next :
-                    BackupAdmission.next(
+                    BackupAdmission.selectToStart(
                             waiting,
                             running.stream().map(Ending::backup).toList(),
                             served,
-                            StorageCapacity.UNKNOWN.scheduled() - running.size(),
+                            StorageCapacity.UNKNOWN.maxScheduledBackups() - running.size(),
                             Map.of())) {
                 assertThat(fits(next, running)).as("seed %d: within its limits", seed).isTrue();
                 assertThat(
@@ -171,7 +173,8 @@ class BackupAdmissionTest {
                 served.put(next.owner(), ++starts);
                 startsByHour[(int) (now / 3600)]++;
             }
-            assertThat(running.size()).isLessThanOrEqualTo(StorageCapacity.UNKNOWN.scheduled());
+            assertThat(running.size())
+                    .isLessThanOrEqualTo(StorageCapacity.UNKNOWN.maxScheduledBackups());
             assertThat(now < 2 * 3600 || waiting.stream().noneMatch(Backup::critical))
                     .as("seed %d: critical ones early", seed)
                     .isTrue();

@@ -40,7 +40,7 @@ class ConfirmedBackupsTest {
         TestCluster cluster = TestCluster.create();
         cluster.apply(
                 MachinesInService.of(cluster.state(), TestCluster.CRIT)
-                        .with(List.of("/srv/restored"), Site.DR, 0, _ -> 0)
+                        .withMachineInService(List.of("/srv/restored"), Site.DR, 0, _ -> 0)
                         .toCommand());
         List<CatalogRow> rows = new ArrayList<>();
         for (String backup : backups.split(" ", -1)) {
@@ -50,7 +50,7 @@ class ConfirmedBackupsTest {
 
         assertThat(
                         new ConfirmedBackups(cluster.state(), rows.stream())
-                                .contesting("/srv", Site.DR).stream()
+                                .otherMachineBaselines("/srv", Site.DR).stream()
                                         .map(last -> last.path() + "@" + last.facts().timeMicros())
                                         .collect(Collectors.joining(" ")))
                 .isEqualTo(expected);

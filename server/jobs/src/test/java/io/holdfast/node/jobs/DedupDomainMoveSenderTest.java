@@ -49,7 +49,7 @@ class DedupDomainMoveSenderTest {
                         .withOptional(
                                 AgentPublicKey.field(Site.LOCAL),
                                 new AgentPublicKey(Instant.EPOCH, recorded).print());
-        return DedupDomainMoveSender.failure(client, Site.LOCAL, move, reply)
+        return DedupDomainMoveSender.failureOf(client, Site.LOCAL, move, reply)
                 .map(e -> e.getMessage() + ". " + e.next());
     }
 

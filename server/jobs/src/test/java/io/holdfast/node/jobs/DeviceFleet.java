@@ -246,7 +246,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
             try {
                 reply = device.write(request.build(), this);
             } catch (IOException e) {
-                throw AgentReportTruncator.refusal(DeviceSettingsService.told(e));
+                throw AgentReportTruncator.wrapError(DeviceSettingsService.told(e));
             }
             if (lost > 0) {
                 lost--;
@@ -353,7 +353,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     void set(UUID job, GroupState state) {
-        cluster.apply(GroupRestoreRecord.find(state(), job).orElseThrow().write(state));
+        cluster.apply(GroupRestoreRecord.find(state(), job).orElseThrow().updateCommand(state));
     }
 
     void revoke(String subject) {
@@ -370,7 +370,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
                 this,
                 (address, client) -> {
                     atDial.run();
-                    return dial.to(address, client);
+                    return dial.connect(address, client);
                 },
                 (who, kind, _) -> alarms.add(who + " " + kind),
                 (deed, _) -> deeds.add(deed),
@@ -390,7 +390,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     GroupRestore view(UUID job) {
-        return GroupRestoreRecord.find(state(), job).orElseThrow().view(state(), true);
+        return GroupRestoreRecord.find(state(), job).orElseThrow().toView(state(), true);
     }
 
     @Override
@@ -405,12 +405,12 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
     }
 
     @Override
-    public boolean commands() {
+    public boolean mayCommand() {
         return commands.getAsBoolean();
     }
 
     @Override
-    public SettingsPiece piece(UUID id) throws RemoteException {
+    public SettingsPiece fetchPiece(UUID id) throws RemoteException {
         return Optional.ofNullable(stored.get(id))
                 .orElseThrow(() -> new RemoteException.Unavailable("the storage is away", null));
     }

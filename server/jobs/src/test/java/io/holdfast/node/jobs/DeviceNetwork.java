@@ -45,11 +45,11 @@ final class DeviceNetwork implements AutoCloseable {
                         (who, kind, _) -> fleet.alarms.add(who + " " + kind),
                         InstantSource.system(),
                         ClusterState::empty);
-        DeviceConnection.Factory real = DeviceConnection.over(peers);
+        DeviceConnection.Factory real = DeviceConnection.grpcFactory(peers);
         fleet.dial =
                 (address, client) -> {
                     lines.acquireUninterruptibly();
-                    return new Counted(real.to(address, client), lines);
+                    return new Counted(real.connect(address, client), lines);
                 };
     }
 

@@ -15,22 +15,22 @@ class DrMarkAckTrackerTest {
     private final JobRecord job = cluster.complete(cluster.backup(TestCluster.CRIT, 1));
 
     private void settle(long applied, long acknowledged) {
-        marks.settle(LINEAGE, cluster.state(), applied, acknowledged);
+        marks.prune(LINEAGE, cluster.state(), applied, acknowledged);
     }
 
     private boolean isShown(long acknowledged) {
-        boolean shown = marks.isShown(LINEAGE, job.id(), acknowledged);
-        assertThat(marks.areShown(acknowledged)).isEqualTo(shown);
+        boolean shown = marks.isVisible(LINEAGE, job.id(), acknowledged);
+        assertThat(marks.areAllVisible(acknowledged)).isEqualTo(shown);
         return shown;
     }
 
     @Test
     void aMarkIsShownWhenItsIndexIsAcknowledged() {
         settle(10, 10);
-        marks.asked(job.id());
+        marks.recordProposed(job.id());
         cluster.markProtected(job);
         assertThat(isShown(100)).as("in the state, its index not heard yet").isFalse();
-        marks.written(job.id(), 12);
+        marks.recordCommitted(job.id(), 12);
         assertThat(isShown(11)).isFalse();
         settle(12, 11);
         assertThat(isShown(11)).isFalse();
@@ -42,7 +42,7 @@ class DrMarkAckTrackerTest {
     @Test
     void aMarkWhoseAnswerWasLostStandsBelowWhatIsApplied() {
         settle(10, 10);
-        marks.asked(job.id());
+        marks.recordProposed(job.id());
         settle(12, 10);
         assertThat(isShown(100)).as("it is asked for again").isFalse();
         cluster.markProtected(job);
@@ -55,19 +55,19 @@ class DrMarkAckTrackerTest {
     void whatIsNoPieceAnyMoreIsNotWaitedFor() {
         settle(10, 10);
         UUID gone = UUID.randomUUID();
-        marks.asked(gone);
-        assertThat(marks.areShown(100)).isFalse();
+        marks.recordProposed(gone);
+        assertThat(marks.areAllVisible(100)).isFalse();
         settle(12, 10);
-        assertThat(marks.areShown(10)).isTrue();
+        assertThat(marks.areAllVisible(10)).isTrue();
     }
 
     @Test
     void anotherLineagesIndexesMeanNothing() {
         settle(10, 10);
-        marks.written(job.id(), 1_000);
+        marks.recordCommitted(job.id(), 1_000);
         assertThat(isShown(10)).isFalse();
-        assertThat(marks.isShown(new UUID(9, 9), job.id(), 5)).isTrue();
-        marks.settle(new UUID(9, 9), cluster.state(), 5, 5);
+        assertThat(marks.isVisible(new UUID(9, 9), job.id(), 5)).isTrue();
+        marks.prune(new UUID(9, 9), cluster.state(), 5, 5);
         assertThat(isShown(5)).isTrue();
     }
 

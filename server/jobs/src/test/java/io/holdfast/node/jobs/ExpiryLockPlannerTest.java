@@ -59,7 +59,7 @@ class ExpiryLockPlannerTest {
     }
 
     private static long days(String retention, ZonedDateTime now, Earlier... earlier) {
-        return ExpiryLockPlanner.lock(
+        return ExpiryLockPlanner.lockDuration(
                         PolicyResource.of(untilExpiry(retention)), now, List.of(earlier))
                 .toDays();
     }
@@ -125,7 +125,7 @@ class ExpiryLockPlannerTest {
         List<RetentionPlan.Piece> pieces = new ArrayList<>();
         for (int night = 0; night < 730; night++) {
             ZonedDateTime now = MARCH.plusDays(night);
-            Duration lock = ExpiryLockPlanner.lock(policy, now, made);
+            Duration lock = ExpiryLockPlanner.lockDuration(policy, now, made);
             made.add(new Earlier(now.toInstant(), lock, true));
             pieces.add(
                     new RetentionPlan.Piece(
@@ -180,7 +180,7 @@ class ExpiryLockPlannerTest {
     void theCatalogKnowsTheBackupsWhoseJobsAreForgotten() {
         cluster.put(untilExpiry("P35D, monthly 12"));
         JobRecord failed = open(_ -> List.of());
-        CatalogRecord row = JobPlanner.row(cluster.lookup(), failed, 1, Map.of());
+        CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), failed, 1, Map.of());
         cluster.end(failed, JobState.FAILED, "its row is in the catalog alone");
         Job listed =
                 planned(

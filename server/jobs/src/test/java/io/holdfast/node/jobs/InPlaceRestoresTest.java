@@ -80,7 +80,7 @@ class InPlaceRestoresTest {
                         client.id(),
                         "");
 
-        assertThat(String.join(" ", InPlaceRestores.sources(restore.job(), row)))
+        assertThat(String.join(" ", InPlaceRestores.sourcesRestoredInPlace(restore.job(), row)))
                 .isEqualTo(confirmed == null ? "" : confirmed);
     }
 
@@ -98,8 +98,8 @@ class InPlaceRestoresTest {
                         server, "pgbase/full", 30_000_000, "NORMAL", Map.of("unconfirmed", server));
         List<BackupFacts> history = List.of(stale, bad, base, wal);
 
-        assertThat(InPlaceRestores.isLast(wal, server, history)).isTrue();
-        assertThat(InPlaceRestores.isLast(base, server, history)).isFalse();
-        assertThat(InPlaceRestores.isLast(stale, server, history)).isFalse();
+        assertThat(InPlaceRestores.hasLatestData(wal, server, history)).isTrue();
+        assertThat(InPlaceRestores.hasLatestData(base, server, history)).isFalse();
+        assertThat(InPlaceRestores.hasLatestData(stale, server, history)).isFalse();
     }
 }

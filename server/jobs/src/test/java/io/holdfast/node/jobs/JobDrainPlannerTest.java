@@ -36,7 +36,7 @@ class JobDrainPlannerTest {
     }
 
     private static Next next(List<JobRecord> open, int waitedSeconds) {
-        return JobDrainPlanner.next(open, Duration.ofSeconds(waitedSeconds), LIMITS);
+        return JobDrainPlanner.nextStep(open, Duration.ofSeconds(waitedSeconds), LIMITS);
     }
 
     /** No successor while the move is under way; one afterwards, whichever way it went. */
@@ -45,22 +45,22 @@ class JobDrainPlannerTest {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
         cluster.apply(new StateCommand.SwitchPrepare(Site.DR, "tidy", "ada", 0));
-        String message = JobDrainPlanner.message(job, cluster.state().draining());
+        String message = JobDrainPlanner.checkpointMessage(job, cluster.state().draining());
         assertThat(message)
                 .isEqualTo("Checkpointed by the switchover to dr; what it had stored is kept");
         JobRecord stopped = cluster.end(job, JobState.CHECKPOINTED, message);
-        assertThat(JobDrainPlanner.due(cluster.state())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
         cluster.apply(new StateCommand.SwitchAbort("late"));
-        assertThat(JobDrainPlanner.due(cluster.state())).containsExactly(stopped);
-        assertThat(JobDrainPlanner.shown(cluster.state(), stopped))
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state())).containsExactly(stopped);
+        assertThat(JobDrainPlanner.displayMessage(cluster.state(), stopped))
                 .contains("as soon as a site is active");
-        assertThat(JobDrainPlanner.sentences(cluster.lookup()))
+        assertThat(JobDrainPlanner.statusLines(cluster.lookup()))
                 .singleElement()
                 .asString()
                 .contains("crit");
 
         JobRecord next = open(cluster, stopped);
-        assertThat(JobDrainPlanner.due(cluster.state())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
         assertThat(next.continues()).contains(job.id());
         assertThat(next.client()).isEqualTo(job.client());
         assertThat(next.level()).isEqualTo(job.level());
@@ -69,16 +69,16 @@ class JobDrainPlannerTest {
         assertThat(JobPlanner.pieceOf(next.job())).isNotEqualTo(JobPlanner.pieceOf(job.job()));
         JobRecord before = cluster.job(job.id());
         assertThat(before.continuedBy()).contains(next.id());
-        assertThat(JobDrainPlanner.shown(cluster.state(), before))
+        assertThat(JobDrainPlanner.displayMessage(cluster.state(), before))
                 .endsWith("is kept. Continues at local as job " + next.id());
-        assertThat(JobDrainPlanner.sentences(cluster.lookup()))
+        assertThat(JobDrainPlanner.statusLines(cluster.lookup()))
                 .containsExactly(
                         "Backup "
                                 + job.id()
                                 + " of crit was CHECKPOINTED, and continues as job "
                                 + next.id());
         cluster.complete(next);
-        assertThat(JobDrainPlanner.sentences(cluster.lookup())).isEmpty();
+        assertThat(JobDrainPlanner.statusLines(cluster.lookup())).isEmpty();
     }
 
     /** Two leaders of an epoch, or one that is not sure that it was heard, name the same successor. */
@@ -113,12 +113,14 @@ class JobDrainPlannerTest {
     @Test
     void aSuspendedClientKeepsItsCheckpointUntilItsSiteIsActive() {
         TestCluster cluster = stopped(TestCluster.NONCRIT).switchover(DR);
-        assertThat(JobDrainPlanner.due(cluster.state())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
         cluster.switchover(new Epoch(3, Site.LOCAL));
-        assertThat(JobDrainPlanner.due(cluster.state()))
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state()))
                 .extracting(JobRecord::id)
                 .containsExactly(TestCluster.jobId(1));
-        assertThat(JobDrainPlanner.due(stopped(TestCluster.CRIT).switchover(DR).state()))
+        assertThat(
+                        JobDrainPlanner.resumableBackups(
+                                stopped(TestCluster.CRIT).switchover(DR).state()))
                 .hasSize(1);
     }
 
@@ -141,16 +143,16 @@ class JobDrainPlannerTest {
                         null,
                         TestCluster.jobId(2));
         JobRecord job = cluster.open(restore, "restore", TestCluster.CRIT, "");
-        String message = JobDrainPlanner.message(job, Optional.empty());
+        String message = JobDrainPlanner.checkpointMessage(job, Optional.empty());
         assertThat(message)
                 .contains(
                         "holdfast restore "
                                 + row.piece()
                                 + " --to CLIENT --target /target --overwrite changed");
         JobRecord ended = cluster.end(job, JobState.CHECKPOINTED, message);
-        assertThat(JobDrainPlanner.due(cluster.state())).isEmpty();
-        assertThat(JobDrainPlanner.shown(cluster.state(), ended)).isEqualTo(message);
-        assertThat(JobDrainPlanner.sentences(cluster.lookup())).isEmpty();
+        assertThat(JobDrainPlanner.resumableBackups(cluster.state())).isEmpty();
+        assertThat(JobDrainPlanner.displayMessage(cluster.state(), ended)).isEqualTo(message);
+        assertThat(JobDrainPlanner.statusLines(cluster.lookup())).isEmpty();
     }
 
     private static TestCluster stopped(java.util.UUID client) {

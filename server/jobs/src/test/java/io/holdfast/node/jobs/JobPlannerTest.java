@@ -63,10 +63,11 @@ class JobPlannerTest {
 
     @Test
     void aPathMayBeNamedAsItIsOnTheClient() {
-        assertThat(JobPlanner.inPiece("/srv", List.of("/srv/a b", "c", "/srvx")))
+        assertThat(JobPlanner.relativeIncludes("/srv", List.of("/srv/a b", "c", "/srvx")))
                 .containsExactly("a b", "c", "/srvx");
-        assertThat(JobPlanner.inPiece("/", List.of("/etc/fstab"))).containsExactly("etc/fstab");
-        assertThat(JobPlanner.inPiece("/srv", List.of("x", "/srv/"))).isEmpty();
+        assertThat(JobPlanner.relativeIncludes("/", List.of("/etc/fstab")))
+                .containsExactly("etc/fstab");
+        assertThat(JobPlanner.relativeIncludes("/srv", List.of("x", "/srv/"))).isEmpty();
     }
 
     private static JobRecord restore(
@@ -133,7 +134,8 @@ class JobPlannerTest {
     void theRowOfABackupSaysWhoseItIsAndUntilWhen() {
         TestCluster cluster = TestCluster.create();
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        CatalogRecord row = JobPlanner.row(cluster.lookup(), job, 1234, Map.of("files", "7"));
+        CatalogRecord row =
+                JobPlanner.catalogRow(cluster.lookup(), job, 1234, Map.of("files", "7"));
         assertThat(row.piece()).isEqualTo(TestCluster.pieceId(1));
         assertThat(row.client()).isEqualTo(TestCluster.CRIT);
         assertThat(row.clientName()).isEqualTo("crit");
@@ -166,7 +168,7 @@ class JobPlannerTest {
                 new PolicyResource("month", Retention.FOREVER, PolicyResource.GreenAt.LOCAL)
                         .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        assertThat(JobPlanner.row(cluster.lookup(), job, 0, Map.of()).expiryMicros())
+        assertThat(JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of()).expiryMicros())
                 .isEqualTo(Long.MAX_VALUE);
     }
 
@@ -223,14 +225,14 @@ class JobPlannerTest {
     @Test
     void aPatternCountsFromEachSource() {
         List<String> both = List.of("/srv/a[1]", "/srv/b");
-        assertThat(JobPlanner.below("/srv", both, "!/tmp"))
+        assertThat(JobPlanner.anchorExclude("/srv", both, "!/tmp"))
                 .containsExactly("!/a\\[1\\]/tmp", "!/b/tmp");
-        assertThat(JobPlanner.below("/srv", both, "/srv/b/tmp")).containsExactly("/b/tmp");
-        assertThat(JobPlanner.below("/", List.of("/home", "/etc"), "/home/x"))
+        assertThat(JobPlanner.anchorExclude("/srv", both, "/srv/b/tmp")).containsExactly("/b/tmp");
+        assertThat(JobPlanner.anchorExclude("/", List.of("/home", "/etc"), "/home/x"))
                 .containsExactly("/home/x");
-        assertThat(JobPlanner.below("/", List.of("/home", "/etc"), "/x"))
+        assertThat(JobPlanner.anchorExclude("/", List.of("/home", "/etc"), "/x"))
                 .containsExactly("/home/x", "/etc/x");
-        assertThat(JobPlanner.below("/srv", both, "*.tmp")).containsExactly("*.tmp");
+        assertThat(JobPlanner.anchorExclude("/srv", both, "*.tmp")).containsExactly("*.tmp");
     }
 
     @Test
@@ -365,7 +367,7 @@ class JobPlannerTest {
         JobRecord done =
                 cluster.markProtected(cluster.complete(cluster.backup(TestCluster.CRIT, 1)));
         CatalogRecord row = done.row().orElseThrow();
-        assertThat(JobPlanner.keptOnly(cluster.lookup(), row.piece())).isEmpty();
+        assertThat(JobPlanner.singleSiteHint(cluster.lookup(), row.piece())).isEmpty();
         cluster.expireAt(Site.LOCAL, done);
         JobRecord job = restore(cluster, row, TestCluster.CRIT, List.of(), Overwrite.REFUSE);
         JobOrder order =
@@ -378,14 +380,16 @@ class JobPlannerTest {
         String atDr = "127.50.4.4:3456?READ:IP:127.50.4.4,dedupe,piece:" + row.piece();
         assertThat(order.getInput()).startsWith(atDr);
         assertThat(order.getOutput()).startsWith("127.10.11.22:3456?");
-        assertThat(JobPlanner.keptOnly(cluster.lookup(), row.piece())).contains("Only site dr");
+        assertThat(JobPlanner.singleSiteHint(cluster.lookup(), row.piece()))
+                .contains("Only site dr");
 
         // Declared lost, it is not asked; its counterpart is all there is.
         cluster.apply(new StateCommand.AbandonSite(Site.DR, "ada", "burnt"));
-        assertThat(cluster.lookup().keeper(row.piece())).isEmpty();
+        assertThat(cluster.lookup().onlySiteKeeping(row.piece())).isEmpty();
         assertThat(
                         cluster.lookup()
-                                .physicalToRead(job.job().pairs().getFirst().input(), row.piece()))
+                                .toPhysicalForRead(
+                                        job.job().pairs().getFirst().input(), row.piece()))
                 .hasToString(
                         order.getInput()
                                 .replace("127.50.4.4:3456", TestCluster.STORAGE)
@@ -404,7 +408,7 @@ class JobPlannerTest {
                                 PolicyResource.GreenAt.LOCAL)
                         .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);
-        assertThat(JobPlanner.row(cluster.lookup(), job, 0, Map.of()).expiryMicros())
+        assertThat(JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of()).expiryMicros())
                 .isEqualTo(job.openedMicros() + 90 * 86_400 * TestCluster.SECOND);
     }
 
@@ -437,7 +441,7 @@ class JobPlannerTest {
                         ApiException.class,
                         e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.NOT_FOUND))
                 .hasMessageContaining(TestCluster.CRIT.toString());
-        assertThatThrownBy(() -> JobPlanner.keyOf(lookup, job.row().orElseThrow()))
+        assertThatThrownBy(() -> JobPlanner.domainKeyOf(lookup, job.row().orElseThrow()))
                 .isInstanceOfSatisfying(
                         ApiException.class,
                         e -> assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED))
@@ -502,7 +506,7 @@ class JobPlannerTest {
         assertThat(output.has("numeric-owners")).isTrue();
         FilesMethod files = new FilesMethod("test", Path.of("cache"), 1, InstantSource.system());
         assertThat(new MethodRegistry(files, List.of()).forTarget(output)).isSameAs(files);
-        assertThat(JobDrainPlanner.message(job, Optional.empty()))
+        assertThat(JobDrainPlanner.checkpointMessage(job, Optional.empty()))
                 .as("no command that would restore the whole piece there")
                 .endsWith("as before, with --overwrite changed --numeric-owners");
     }

@@ -48,9 +48,9 @@ class JobProgressTrackerTest {
         Progress progress = Progress.newBuilder().setFiles(2).build();
         Outcome outcome = Outcome.newBuilder().setState(Outcome.State.COMPLETED).build();
         journal.attach(job(1), "in", "out");
-        journal.progress(job(1), Progress.newBuilder().setFiles(1).build());
-        journal.progress(job(1), progress);
-        journal.outcome(job(1), outcome);
+        journal.recordProgress(job(1), Progress.newBuilder().setFiles(1).build());
+        journal.recordProgress(job(1), progress);
+        journal.recordOutcome(job(1), outcome);
         JobProgressTracker.View view = journal.view(job(1));
         assertThat(view.input()).isEqualTo("in");
         assertThat(view.output()).isEqualTo("out");
@@ -64,10 +64,11 @@ class JobProgressTrackerTest {
     @Test
     void linesSurviveOnDisk() {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
-        journal.line(job(1), line(LogLine.Level.INFO, "", "begins"));
-        journal.line(job(1), line(LogLine.Level.WARNING, "/a \"b\"\n\\ä", "two\nlines\u0000\t"));
-        journal.error(job(1), "broken");
-        journal.error(job(2), "another job's");
+        journal.appendLog(job(1), line(LogLine.Level.INFO, "", "begins"));
+        journal.appendLog(
+                job(1), line(LogLine.Level.WARNING, "/a \"b\"\n\\ä", "two\nlines\u0000\t"));
+        journal.appendError(job(1), "broken");
+        journal.appendError(job(2), "another job's");
         assertThat(journal.view(job(1)).lines())
                 .containsExactly(
                         new JobView.LogLine("INFO", "", "begins"),
@@ -91,21 +92,21 @@ class JobProgressTrackerTest {
                         new JobView.LogLine("INFO", "", "ends"));
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(1), "in", "out");
-        List.of(first, twice).forEach(l -> journal.line(job(1), l));
+        List.of(first, twice).forEach(l -> journal.appendLog(job(1), l));
         journal.attach(job(1), "in", "out");
-        List.of(first, twice, twice).forEach(l -> journal.line(job(1), l));
+        List.of(first, twice, twice).forEach(l -> journal.appendLog(job(1), l));
         assertThat(journal.view(job(1)).lines()).isEqualTo(all.subList(0, 3));
-        assertThat(journal.heardEnd(job(1))).isFalse();
+        assertThat(journal.hasOutcome(job(1))).isFalse();
 
         JobProgressTracker restarted = new JobProgressTracker(temp, InstantSource.system());
         restarted.attach(job(1), "in", "out");
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all.subList(0, 3));
-        List.of(first, twice, twice, last).forEach(l -> restarted.line(job(1), l));
+        List.of(first, twice, twice, last).forEach(l -> restarted.appendLog(job(1), l));
         assertThat(restarted.view(job(1)).lines()).isEqualTo(all);
         assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
                 .isEqualTo(all);
-        restarted.outcome(job(1), Outcome.getDefaultInstance());
-        assertThat(restarted.heardEnd(job(1))).isTrue();
+        restarted.recordOutcome(job(1), Outcome.getDefaultInstance());
+        assertThat(restarted.hasOutcome(job(1))).isTrue();
     }
 
     /** An agent that was restarted has forgotten what it told: both stand, in the order heard. */
@@ -113,10 +114,10 @@ class JobProgressTrackerTest {
     void linesOfAnAgentThatBeganAnewAreAdded() {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(1), "in", "out");
-        journal.line(job(1), line(LogLine.Level.INFO, "", "one"));
+        journal.appendLog(job(1), line(LogLine.Level.INFO, "", "one"));
         journal.attach(job(1), "in", "out");
-        journal.line(job(1), line(LogLine.Level.INFO, "", "two"));
-        journal.line(job(1), line(LogLine.Level.INFO, "", "one"));
+        journal.appendLog(job(1), line(LogLine.Level.INFO, "", "two"));
+        journal.appendLog(job(1), line(LogLine.Level.INFO, "", "one"));
         assertThat(journal.view(job(1)).lines())
                 .extracting(JobView.LogLine::message)
                 .containsExactly("one", "two", "one");
@@ -127,17 +128,17 @@ class JobProgressTrackerTest {
         JobView.LogLine a = new JobView.LogLine("INFO", "", "a");
         JobView.LogLine b = new JobView.LogLine("INFO", "", "b");
         JobView.LogLine own = new JobView.LogLine("ERROR", "", "the agent did not answer");
-        assertThat(JobProgressTracker.join(List.of(), List.of(a, b))).containsExactly(a, b);
-        assertThat(JobProgressTracker.join(List.of(a, b), List.of())).containsExactly(a, b);
-        assertThat(JobProgressTracker.join(List.of(a, own), List.of(a, a, b)))
+        assertThat(JobProgressTracker.mergeLogs(List.of(), List.of(a, b))).containsExactly(a, b);
+        assertThat(JobProgressTracker.mergeLogs(List.of(a, b), List.of())).containsExactly(a, b);
+        assertThat(JobProgressTracker.mergeLogs(List.of(a, own), List.of(a, a, b)))
                 .containsExactly(a, a, b, own);
-        assertThat(JobProgressTracker.join(List.of(a, a, b), List.of(b, a)))
+        assertThat(JobProgressTracker.mergeLogs(List.of(a, a, b), List.of(b, a)))
                 .containsExactly(a, a, b);
     }
 
     @Test
     void aDamagedLineIsShownAndHidesNoOther() throws Exception {
-        new JobProgressTracker(temp, InstantSource.system()).error(job(1), "broken");
+        new JobProgressTracker(temp, InstantSource.system()).appendError(job(1), "broken");
         Path file = temp.resolve(job(1) + ".log");
         Files.writeString(file, "{\"level\":\"INFO\"}\n{\"lev\n" + Files.readString(file));
         assertThat(new JobProgressTracker(temp, InstantSource.system()).view(job(1)).lines())
@@ -160,7 +161,7 @@ class JobProgressTrackerTest {
     void tooManyLinesAreCountedAndNotKept() throws Exception {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         for (int i = 0; i < JobProgressTracker.MAX_LINES + 7; i++) {
-            journal.error(job(1), "line " + i);
+            journal.appendError(job(1), "line " + i);
         }
         assertThat(journal.view(job(1)).lines())
                 .hasSize(JobProgressTracker.MAX_LINES + 1)
@@ -180,7 +181,7 @@ class JobProgressTrackerTest {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         String line = "x".repeat(JobProgressTracker.MAX_JOB_BYTES / 9);
         for (int i = 0; i < 6; i++) {
-            journal.error(job(1), i + line.substring(1));
+            journal.appendError(job(1), i + line.substring(1));
         }
         assertThat(journal.view(job(1)).lines())
                 .hasSize(5)
@@ -191,19 +192,20 @@ class JobProgressTrackerTest {
     void theLinesOfAllJobsStayWithinTheirMemory() {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         for (int i = 0; i < 1_000; i++) {
-            journal.error(job(0), Integer.toString(i));
+            journal.appendError(job(0), Integer.toString(i));
         }
-        assertThat(journal.bytes())
+        assertThat(journal.memoryBytes())
                 .as("a line of one character takes more than the character")
                 .isGreaterThan(150_000);
         String line = "x".repeat(JobProgressTracker.MAX_JOB_BYTES / 20);
         for (int i = 1; i < 30; i++) {
             for (int k = 0; k < 9; k++) {
-                journal.error(job(i), k + line);
+                journal.appendError(job(i), k + line);
             }
-            assertThat(journal.bytes()).isLessThanOrEqualTo(JobProgressTracker.MAX_BYTES);
+            assertThat(journal.memoryBytes())
+                    .isLessThanOrEqualTo(JobProgressTracker.MAX_MEMORY_BYTES);
         }
-        assertThat(journal.bytes()).isGreaterThan(JobProgressTracker.MAX_BYTES / 2);
+        assertThat(journal.memoryBytes()).isGreaterThan(JobProgressTracker.MAX_MEMORY_BYTES / 2);
     }
 
     @Test
@@ -211,10 +213,10 @@ class JobProgressTrackerTest {
         JobProgressTracker journal = new JobProgressTracker(temp, InstantSource.system());
         journal.attach(job(0), "in", "out");
         for (int n = 1; n <= 40; n++) {
-            journal.error(job(n), "x".repeat(1 << 20));
+            journal.appendError(job(n), "x".repeat(1 << 20));
         }
         assertThat(journal.view(job(0)).input()).isEqualTo("in");
-        assertThat(journal.bytes()).isLessThanOrEqualTo(JobProgressTracker.MAX_BYTES);
+        assertThat(journal.memoryBytes()).isLessThanOrEqualTo(JobProgressTracker.MAX_MEMORY_BYTES);
     }
 
     @Test
@@ -223,7 +225,7 @@ class JobProgressTrackerTest {
         for (int i = 0; i < JobProgressTracker.MAX_JOBS; i++) {
             journal.attach(job(i), "in", "out");
         }
-        journal.error(job(1), "broken");
+        journal.appendError(job(1), "broken");
         assertThat(journal.view(job(0)).input()).isEqualTo("in");
         // Job 2 is now the one that was used longest ago.
         journal.attach(job(-1), "in", "out");
@@ -257,7 +259,7 @@ class JobProgressTrackerTest {
         }
         JobProgressTracker kept = new JobProgressTracker(logs, InstantSource.system());
         UUID job = UUID.randomUUID();
-        kept.outcome(job, AgentReportTruncator.brief(said.build()));
+        kept.recordOutcome(job, AgentReportTruncator.truncate(said.build()));
         assertThat(kept.view(job).outcome().getSerializedSize()).isLessThan(5_000);
     }
 
@@ -268,10 +270,10 @@ class JobProgressTrackerTest {
         long most = 1 << 20;
         JobProgressTracker journal = new JobProgressTracker(logs, most, InstantSource.system());
         UUID honest = new UUID(1, 0);
-        journal.error(honest, "x".repeat(5_000));
+        journal.appendError(honest, "x".repeat(5_000));
         for (int job = 1; job <= 10; job++) {
             for (int line = 0; line < 30; line++) {
-                journal.error(
+                journal.appendError(
                         new UUID(1, job), line + "\u20ac".repeat(AgentReportTruncator.MAX_CHARS));
             }
         }
@@ -288,8 +290,11 @@ class JobProgressTrackerTest {
 
     @Test
     void aListOfJobsReadsNoLog() {
-        new JobProgressTracker(temp, InstantSource.system()).error(job(1), "long ago");
-        assertThat(new JobProgressTracker(temp, InstantSource.system()).brief(job(1)).lines())
+        new JobProgressTracker(temp, InstantSource.system()).appendError(job(1), "long ago");
+        assertThat(
+                        new JobProgressTracker(temp, InstantSource.system())
+                                .viewFromMemory(job(1))
+                                .lines())
                 .isEmpty();
     }
 

@@ -44,7 +44,7 @@ class JobSchedulerTest {
     private void run(JobScheduler scheduler, int seconds) {
         for (int i = 0; i < seconds; i++) {
             now = now.plusSeconds(1);
-            scheduler.round();
+            scheduler.runOnce();
         }
     }
 
@@ -59,7 +59,7 @@ class JobSchedulerTest {
                 .containsExactlyInAnyOrder(
                         TestCluster.CRIT.toString(), TestCluster.NONCRIT.toString());
         assertThat(fired).extracting(Requests.Backup::level).containsOnly("incremental");
-        scheduler.round();
+        scheduler.runOnce();
         run(scheduler, 300);
         assertThat(fired).hasSize(2);
     }
@@ -69,7 +69,7 @@ class JobSchedulerTest {
         JobScheduler scheduler = scheduler(cluster);
         run(scheduler, 10);
         now = DUE.plusSeconds(86_395);
-        scheduler.round();
+        scheduler.runOnce();
         run(scheduler, 10);
         assertThat(fired).hasSize(4);
         assertThat(fired).extracting(Requests.Backup::operation).doesNotHaveDuplicates();
@@ -99,7 +99,7 @@ class JobSchedulerTest {
         String busy = fired.getFirst().client();
         fired.clear();
         now = DUE.plusSeconds(86_395);
-        scheduler.round();
+        scheduler.runOnce();
         run(scheduler, 10);
         assertThat(fired).extracting(Requests.Backup::client).hasSize(1).doesNotContain(busy);
     }
@@ -148,7 +148,7 @@ class JobSchedulerTest {
                                 ScheduleResource.REHEARSAL)
                         .toResource(TestCluster.NIGHTLY));
         now = DUE.plusSeconds(86_395);
-        scheduler.round();
+        scheduler.runOnce();
         run(scheduler, 10);
         assertThat(fired).hasSize(2);
     }

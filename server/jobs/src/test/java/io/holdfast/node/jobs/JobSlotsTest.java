@@ -42,8 +42,8 @@ class JobSlotsTest {
                 Thread.startVirtualThread(() -> {
                     try (JobSlots.Claim claim =
                             slots.new Claim(backup, why -> said.add(why.kind()), Context.ROOT)) {
-                        claim.ofClient(client);
-                        claim.atStorage(storage, oldAgent);
+                        claim.acquireClientSlot(client);
+                        claim.acquireStorageSlots(storage, oldAgent);
                         said.add(RUNS);
                         Thread.sleep(Long.MAX_VALUE);
                     } catch (InterruptedException e) {
@@ -99,7 +99,7 @@ class JobSlotsTest {
     void aClientsBackupsDoNotDelayItsRestore() throws Exception {
         capacity = new StorageCapacity(100, 1);
         UUID client = UUID.randomUUID();
-        for (int i = 0; i < JobSlots.PER_CLIENT; i++) {
+        for (int i = 0; i < JobSlots.MAX_JOBS_PER_CLIENT; i++) {
             assertThat(start(true, client, ONE, false).next()).isEqualTo(RUNS);
         }
         assertThat(start(true, client, ONE, false).next()).isEqualTo("client");
@@ -109,7 +109,7 @@ class JobSlotsTest {
     @Test
     void oldAgentsWaitOnlyForEachOther() throws Exception {
         capacity = new StorageCapacity(100, 1);
-        for (int i = 0; i < JobSlots.OLD_AGENTS; i++) {
+        for (int i = 0; i < JobSlots.MAX_OLD_AGENT_BACKUPS; i++) {
             assertThat(start(true, UUID.randomUUID(), ONE, true).next()).isEqualTo(RUNS);
         }
         assertThat(start(true, UUID.randomUUID(), ONE, true).next()).isEqualTo("old-agent");

@@ -38,7 +38,7 @@ class LateBackupTest {
 
     private void confirm(JobRecord job, List<String> sources) {
         dr.apply(
-                MachineConfirmer.confirmed(dr.state(), job, sources, job.openedMicros() + 1)
+                MachineConfirmer.withConfirmed(dr.state(), job, sources, job.openedMicros() + 1)
                         .toCommand());
     }
 
@@ -89,7 +89,7 @@ class LateBackupTest {
                         null,
                         TestCluster.jobId(++jobs));
         return dr.open(
-                InPlaceRestores.withConfirmed(dr.state(), client, job, row, this::history),
+                InPlaceRestores.withConfirmedSources(dr.state(), client, job, row, this::history),
                 "restore",
                 client.id(),
                 "");
@@ -103,7 +103,7 @@ class LateBackupTest {
     }
 
     private void finish(JobRecord restore) {
-        confirm(restore, InPlaceRestores.confirmedBy(restore).toList());
+        confirm(restore, InPlaceRestores.sourcesConfirmedBy(restore).toList());
         dr.end(restore, JobState.COMPLETE, "");
     }
 
@@ -149,7 +149,8 @@ class LateBackupTest {
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
         dr.switchover(new Epoch(3, Site.LOCAL));
         JobRecord restore = restore(replicated, from, include, target, overwrite);
-        assertThat(InPlaceRestores.overwritten(dr.state(), restore).isPresent()).isEqualTo(warned);
+        assertThat(InPlaceRestores.overwrittenBackup(dr.state(), restore).isPresent())
+                .isEqualTo(warned);
     }
 
     @Test
@@ -166,7 +167,7 @@ class LateBackupTest {
         adopt(folder);
         dr.pass(Duration.ofHours(1));
         JobRecord whole = restore(replicated, null, null, "/data", Overwrite.CHANGED);
-        assertThat(InPlaceRestores.leftOutdatedBy(whole)).containsExactly("/data/docs");
+        assertThat(InPlaceRestores.foldersLeftOutdatedBy(whole)).containsExactly("/data/docs");
         finish(whole);
         finish(restore(folder, null, null, "/data/docs", Overwrite.CHANGED));
         dr.handOver("l1", local);
@@ -209,7 +210,8 @@ class LateBackupTest {
 
         JobRecord restore = restore(older, null, null, target, Overwrite.ALWAYS);
 
-        assertThat(InPlaceRestores.overwritten(dr.state(), restore).isPresent()).isEqualTo(warned);
+        assertThat(InPlaceRestores.overwrittenBackup(dr.state(), restore).isPresent())
+                .isEqualTo(warned);
     }
 
     @ParameterizedTest

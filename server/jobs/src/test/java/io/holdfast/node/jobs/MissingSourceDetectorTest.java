@@ -31,7 +31,7 @@ class MissingSourceDetectorTest {
 
     private List<MissingSourceDetector> next(int number, String level, long files) {
         JobRecord job = cluster.backup(TestCluster.CRIT, number, level);
-        return MissingSourceDetector.of(
+        return MissingSourceDetector.detect(
                 cluster.state(), job, Outcome.newBuilder().setFilesTotal(files).build());
     }
 
@@ -55,11 +55,11 @@ class MissingSourceDetectorTest {
         JobRecord job =
                 cluster.open(
                         JobPlanner.backup(
-                                record, record.client("crit"), id, JobPlanner.pieceFor(id)),
+                                record, record.client("crit"), id, JobPlanner.pieceIdFor(id)),
                         "backup",
                         TestCluster.CRIT,
                         "full");
-        assertThat(MissingSourceDetector.of(cluster.state(), job, Outcome.getDefaultInstance()))
+        assertThat(MissingSourceDetector.detect(cluster.state(), job, Outcome.getDefaultInstance()))
                 .containsExactly(new MissingSourceDetector("/data", Kind.FILES, 200, 0));
     }
 
@@ -73,10 +73,10 @@ class MissingSourceDetectorTest {
     void theAdviceIsOfTheSourceThatWasBackedUp() {
         JobRecord job = cluster.backup(TestCluster.CRIT, 1, "incremental");
         MissingSourceDetector shrunk = new MissingSourceDetector("/data", Kind.FILES, 200, 0);
-        assertThat(shrunk.message(job, crit()))
+        assertThat(shrunk.warningMessage(job, crit()))
                 .endsWith("accept it with: holdfast backup crit --full");
         cluster.set(TestCluster.CRIT, Map.of("sourcePath", "/srv"));
-        assertThat(shrunk.message(job, crit()))
+        assertThat(shrunk.warningMessage(job, crit()))
                 .endsWith("accept it with: holdfast backup crit --source /data --full");
     }
 
@@ -91,7 +91,8 @@ class MissingSourceDetectorTest {
                 new StateCommand.JobEnded(
                         first.id(),
                         JobState.COMPLETE,
-                        Optional.of(JobPlanner.row(cluster.lookup(), first, 1L << 30, Map.of())),
+                        Optional.of(
+                                JobPlanner.catalogRow(cluster.lookup(), first, 1L << 30, Map.of())),
                         Optional.of(ChunkId.of(new byte[32])),
                         new JobTotals(70, 0, 1L << 30, 0, 0, 0, 0),
                         "",
@@ -99,15 +100,15 @@ class MissingSourceDetectorTest {
         JobRecord next = cluster.backup(TestCluster.CRIT, 2, "incremental");
         Outcome.Builder now = Outcome.newBuilder().setFilesTotal(69);
         assertThat(
-                        MissingSourceDetector.of(
+                        MissingSourceDetector.detect(
                                 cluster.state(), next, now.setSourceBytes(1L << 29).build()))
                 .isEmpty();
         assertThat(
-                        MissingSourceDetector.of(
+                        MissingSourceDetector.detect(
                                 cluster.state(), next, now.setSourceBytes(5_000).build()))
                 .singleElement()
                 .satisfies(s ->
-                        assertThat(s.message(next, crit()))
+                        assertThat(s.warningMessage(next, crit()))
                                 .startsWith("Only 5.0 kB where the last good backup had 1.1 GB"));
     }
 
@@ -129,7 +130,7 @@ class MissingSourceDetectorTest {
                         .addHalfRestored("/data/a")
                         .addHalfRestored("/elsewhere")
                         .build();
-        assertThat(MissingSourceDetector.of(cluster.state(), job, outcome))
+        assertThat(MissingSourceDetector.detect(cluster.state(), job, outcome))
                 .containsExactly(new MissingSourceDetector("/data/a", Kind.HALF_RESTORED, 0, 0));
     }
 
@@ -148,19 +149,20 @@ class MissingSourceDetectorTest {
         return cluster.complete(
                 job,
                 7,
-                MissingSourceDetector.fields(
-                        MissingSourceDetector.of(cluster.state(), job, outcome), outcome));
+                MissingSourceDetector.catalogFields(
+                        MissingSourceDetector.detect(cluster.state(), job, outcome), outcome));
     }
 
     @Test
     void aDiskThatIsNotMountedAnyMoreIsMissedUntilSomebodySaysThatItIsRight() {
         List<String> disk = List.of("/data/db");
         JobRecord first = cluster.backup(TestCluster.CRIT, 1);
-        assertThat(MissingSourceDetector.mounted(cluster.state(), first)).isEmpty();
+        assertThat(MissingSourceDetector.expectedMountPoints(cluster.state(), first)).isEmpty();
         assertThat(endWith(first, mounts(disk, List.of())).isGoodBackup()).isTrue();
         for (int night = 2; night < 4; night++) {
             JobRecord next = cluster.backup(TestCluster.CRIT, night, "incremental");
-            assertThat(MissingSourceDetector.mounted(cluster.state(), next)).isEqualTo(disk);
+            assertThat(MissingSourceDetector.expectedMountPoints(cluster.state(), next))
+                    .isEqualTo(disk);
             JobRecord ended = endWith(next, mounts(List.of(), disk));
             assertThat(ended.isGoodBackup()).isFalse();
             assertThat(ended.row().orElseThrow().optional()).containsEntry("lacks", "/data/db");
@@ -168,7 +170,7 @@ class MissingSourceDetectorTest {
         JobRecord meant = cluster.backup(TestCluster.CRIT, 4, "full");
         assertThat(endWith(meant, mounts(List.of(), disk)).isGoodBackup()).isTrue();
         assertThat(
-                        MissingSourceDetector.mounted(
+                        MissingSourceDetector.expectedMountPoints(
                                 cluster.state(),
                                 cluster.backup(TestCluster.CRIT, 5, "incremental")))
                 .isEmpty();
@@ -213,8 +215,8 @@ class MissingSourceDetectorTest {
     private JobRecord end(JobRecord job, Long... files) {
         Outcome outcome = outcome(files);
         Map<String, String> fields =
-                MissingSourceDetector.fields(
-                        MissingSourceDetector.of(cluster.state(), job, outcome), outcome);
+                MissingSourceDetector.catalogFields(
+                        MissingSourceDetector.detect(cluster.state(), job, outcome), outcome);
         return cluster.complete(job, outcome.getFilesTotal(), fields);
     }
 
@@ -222,9 +224,10 @@ class MissingSourceDetectorTest {
     void eachOfSeveralSourcesIsMeasuredByItself() {
         assertThat(end(ofBoth(1, "incremental"), 1000L, 20L).isGoodBackup()).isTrue();
         JobRecord next = ofBoth(2, "incremental");
-        assertThat(MissingSourceDetector.of(cluster.state(), next, outcome(1000L, 9L)))
+        assertThat(MissingSourceDetector.detect(cluster.state(), next, outcome(1000L, 9L)))
                 .containsExactly(new MissingSourceDetector("/srv/b", Kind.FILES, 20, 9));
-        assertThat(MissingSourceDetector.of(cluster.state(), next, outcome(600L, 10L))).isEmpty();
+        assertThat(MissingSourceDetector.detect(cluster.state(), next, outcome(600L, 10L)))
+                .isEmpty();
         assertThat(end(next, 1000L, 0L).isGoodBackup()).isFalse();
         assertThat(end(ofBoth(3, "incremental"), 1000L, 0L).isGoodBackup())
                 .as("what is lost stays lost")
@@ -245,7 +248,9 @@ class MissingSourceDetectorTest {
         JobRecord first = end(ofBoth(1, "full"), 5L, -1L);
         assertThat(first.isGoodBackup()).isFalse();
         assertThat(first.row().orElseThrow().optional()).containsEntry("lacks", "/srv/b");
-        assertThat(new MissingSourceDetector("/srv/b", Kind.GONE, 0, 0).message(first, crit()))
+        assertThat(
+                        new MissingSourceDetector("/srv/b", Kind.GONE, 0, 0)
+                                .warningMessage(first, crit()))
                 .contains("/srv/b is missing, or a symlink")
                 .as("the others stay")
                 .endsWith("holdfast client set crit --source /srv/a");
@@ -255,9 +260,11 @@ class MissingSourceDetectorTest {
     void aRestoreFromAPieceWithAMissingSourceNamesOneThatHasIt() {
         JobRecord whole = end(ofBoth(1, "incremental"), 50L, 50L);
         JobRecord lacks = end(ofBoth(2, "incremental"), 50L, -1L);
-        assertThat(MissingSourceDetector.lacking(lacks.row().orElseThrow(), List.of("a")))
+        assertThat(MissingSourceDetector.missingSources(lacks.row().orElseThrow(), List.of("a")))
                 .isEmpty();
-        assertThat(MissingSourceDetector.lacking(lacks.row().orElseThrow(), List.of("a", "b/c")))
+        assertThat(
+                        MissingSourceDetector.missingSources(
+                                lacks.row().orElseThrow(), List.of("a", "b/c")))
                 .containsExactly("/srv/b");
         JobRecord restore =
                 cluster.open(
@@ -275,12 +282,16 @@ class MissingSourceDetectorTest {
                         "restore",
                         TestCluster.CRIT,
                         "");
-        assertThat(JobPlanner.without(restore)).containsExactly("/srv/b");
-        assertThat(MissingSourceDetector.restored(cluster.state(), restore, List.of("/srv/b")))
+        assertThat(JobPlanner.missingSources(restore)).containsExactly("/srv/b");
+        assertThat(
+                        MissingSourceDetector.restoreWarning(
+                                cluster.state(), restore, List.of("/srv/b")))
                 .contains("lacks /srv/b", "backup " + TestCluster.pieceId(1));
         cluster.markProtected(whole);
         cluster.expire(whole);
-        assertThat(MissingSourceDetector.restored(cluster.state(), restore, List.of("/srv/b")))
+        assertThat(
+                        MissingSourceDetector.restoreWarning(
+                                cluster.state(), restore, List.of("/srv/b")))
                 .contains("no other backup");
         assertThat(cluster.state().epoch().site()).isEqualTo(Site.LOCAL);
     }

@@ -41,7 +41,7 @@ class NamedSourcePlannerTest {
         cluster.pass(Duration.ofHours(1))
                 .set(TestCluster.CRIT, Map.of("sourcePath", String.join("\n", sources)));
         UUID id = Uuid7.of(cluster.now() / 1000, 0, ++jobs);
-        Job job = JobPlanner.backup(cluster.lookup(), client(), id, JobPlanner.pieceFor(id));
+        Job job = JobPlanner.backup(cluster.lookup(), client(), id, JobPlanner.pieceIdFor(id));
         return cluster.open(job, "backup", TestCluster.CRIT, "incremental");
     }
 
@@ -108,8 +108,8 @@ class NamedSourcePlannerTest {
     void aBackupOfAllFilesIsNoneOfTheDatabase() {
         Identifier all = backup("/").job().pairs().getFirst().input();
         Identifier both = backup("/", "postgres://orders").job().pairs().getFirst().input();
-        assertThat(JobPlanner.covers(both, client().view())).isTrue();
-        assertThat(JobPlanner.covers(all, client().view())).isFalse();
+        assertThat(JobPlanner.coversAllSources(both, client().view())).isTrue();
+        assertThat(JobPlanner.coversAllSources(all, client().view())).isFalse();
     }
 
     @Test
@@ -122,7 +122,7 @@ class NamedSourcePlannerTest {
                 .satisfies(named ->
                         assertThat(named.getInput()).endsWith("?READ:postgres,IP:127.50.4.4?a"));
         Job unmapped = backup("/etc", "postgres://a?IP:10.9.9.9").job();
-        assertThatThrownBy(() -> JobPlanner.requirePossible(cluster.lookup(), client(), unmapped))
+        assertThatThrownBy(() -> JobPlanner.requireRunnable(cluster.lookup(), client(), unmapped))
                 .hasMessageContaining("10.9.9.9");
     }
 
@@ -181,13 +181,16 @@ class NamedSourcePlannerTest {
         CatalogRecord row = piece("/etc", "postgres://orders");
         JobRecord all = restore(row, "/", "");
         assertThat(JobPlanner.includes(output(all))).containsExactly("etc");
-        assertThat(NamedSourcePlanner.asFiles(cluster.state(), all).orElseThrow())
+        assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), all).orElseThrow())
                 .contains("nothing of postgres://orders");
         assertThat(
-                        NamedSourcePlanner.asFiles(cluster.state(), restore(row, "/new", ""))
+                        NamedSourcePlanner.unrestoredDumpsNote(
+                                        cluster.state(), restore(row, "/new", ""))
                                 .orElseThrow())
                 .contains("only the dump's files");
-        assertThat(NamedSourcePlanner.asFiles(cluster.state(), restore(row, "/new", "etc")))
+        assertThat(
+                        NamedSourcePlanner.unrestoredDumpsNote(
+                                cluster.state(), restore(row, "/new", "etc")))
                 .isEmpty();
         assertThatThrownBy(() -> restore(row, "/", "", "/postgres:/orders"))
                 .hasMessageContaining("no original location");
@@ -248,7 +251,10 @@ class NamedSourcePlannerTest {
         cluster.set(TestCluster.CRIT, Map.of("drAddress", ""));
         CatalogRecord before = piece("postgres://orders");
         cluster = cluster.failover(new Epoch(2, Site.DR));
-        cluster.apply(cluster.lookup().assuming(Set.of(TestCluster.CRIT)).suspensions(Site.DR));
+        cluster.apply(
+                cluster.lookup()
+                        .withSurvivors(Set.of(TestCluster.CRIT))
+                        .suspensionCommand(Site.DR));
         CatalogRecord atDr = piece("postgres://orders");
         assertThat(isElsewhere(before, "postgres://orders")).isFalse();
         assertThat(isElsewhere(atDr, "postgres://orders")).isFalse();

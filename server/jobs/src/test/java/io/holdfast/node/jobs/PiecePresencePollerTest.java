@@ -33,7 +33,7 @@ class PiecePresencePollerTest {
             throws InterruptedException {
         List<JobRecord> found = List.of();
         while (found.isEmpty()) {
-            found = proofs.stored(era, List.of(waiting), this::ask);
+            found = proofs.pollStored(era, List.of(waiting), this::ask);
         }
         return found;
     }
@@ -49,7 +49,7 @@ class PiecePresencePollerTest {
 
     @Test
     void whatWasAskedInAnotherEraIsAskedAgain() throws InterruptedException {
-        assertThat(proofs.stored("one", List.of(thiefs), this::ask)).isEmpty();
+        assertThat(proofs.pollStored("one", List.of(thiefs), this::ask)).isEmpty();
         walked.complete(null);
         assertThat(firstFound("two", thiefs)).containsExactly(thiefs);
         assertThat(walks).hasValue(2);

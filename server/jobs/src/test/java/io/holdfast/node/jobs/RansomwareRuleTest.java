@@ -19,7 +19,7 @@ class RansomwareRuleTest {
     }
 
     private static boolean isSuspect(long encrypted, long files, CleanBackup... history) {
-        return RansomwareRule.reason(
+        return RansomwareRule.suspicionReason(
                         encrypted(encrypted),
                         new JobTotals(files, 0, 1000, 0, 0, 0, 0),
                         List.of(history))
@@ -76,23 +76,23 @@ class RansomwareRuleTest {
     void manyFilesPackedIntoFewAreNotSuspect() {
         FileChanges packed = new FileChanges(27, 20, 0, 545, 0, false);
         JobTotals totals = new JobTotals(260, 0, 1000, 0, 600, 590, 0);
-        assertThat(RansomwareRule.reason(packed, totals, List.of())).isEmpty();
+        assertThat(RansomwareRule.suspicionReason(packed, totals, List.of())).isEmpty();
     }
 
     @Test
     void mostFilesReplacedAreSuspectOnlyByNewDataThatDoesNotCompress() {
         FileChanges most = new FileChanges(300, 300, 0, 300, 0, false);
         assertThat(
-                        RansomwareRule.reason(
+                        RansomwareRule.suspicionReason(
                                 most, new JobTotals(1000, 0, 1000, 0, 600, 590, 0), List.of()))
                 .contains("600 of 1,000 files were replaced by data that does not compress");
         assertThat(
-                        RansomwareRule.reason(
+                        RansomwareRule.suspicionReason(
                                 most, new JobTotals(1000, 0, 1000, 0, 600, 300, 0), List.of()))
                 .as("an upgrade")
                 .isEmpty();
         assertThat(
-                        RansomwareRule.reason(
+                        RansomwareRule.suspicionReason(
                                 most, new JobTotals(1000, 0, 1000, 0, 10, 10, 0), List.of()))
                 .as("a restore")
                 .isEmpty();

@@ -80,12 +80,12 @@ class MethodPushServiceTest implements MethodPushService.Peers {
     private MethodPushService service;
 
     @Override
-    public List<MethodApi> others() {
+    public List<MethodApi> otherNodes() {
         return List.of();
     }
 
     @Override
-    public boolean looksAfterAgents() {
+    public boolean managesAgents() {
         return looksAfterAgents;
     }
 
@@ -167,7 +167,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
 
     private void roundAfter(Duration time) throws Exception {
         now = now.plus(time);
-        for (Future<?> visit : service.round()) {
+        for (Future<?> visit : service.checkDueAgents()) {
             visit.get();
         }
     }
@@ -187,7 +187,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                         cluster.lookup(),
                         cluster.lookup().client("crit"),
                         id,
-                        JobPlanner.pieceFor(id));
+                        JobPlanner.pieceIdFor(id));
         return cluster.open(job, "backup", TestCluster.CRIT, "full");
     }
 
@@ -221,7 +221,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                             service.prepare(job, log::add);
                             return null;
                         }))
-                .hasMessageContaining(MethodPusher.STOPPED);
+                .hasMessageContaining(MethodPusher.STOPPED_MESSAGE);
         assertThat(service.failures()).isEmpty();
     }
 

@@ -98,8 +98,8 @@ class MethodPusherTest {
         MethodPusher.Result result = run();
 
         assertThat(calls).containsExactly("ask", "push package");
-        assertThat(result.problem()).contains(MethodPusher.STOPPED);
-        assertThat(result.passing()).isTrue();
+        assertThat(result.problem()).contains(MethodPusher.STOPPED_MESSAGE);
+        assertThat(result.retryable()).isTrue();
     }
 
     @Test

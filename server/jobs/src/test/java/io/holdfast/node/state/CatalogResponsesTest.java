@@ -17,7 +17,7 @@ class CatalogResponsesTest {
     private static final Endpoint WELL = Endpoint.of("10.0.0.2", 9873);
 
     private static CatalogResponses<String> ask(Endpoint... servers) {
-        return CatalogResponses.ask(
+        return CatalogResponses.queryAll(
                 List.of(servers),
                 server -> {
                     if (server.equals(SILENT)) {
@@ -29,13 +29,13 @@ class CatalogResponsesTest {
 
     @Test
     void aSilentCatalogHidesNothingOfTheOthers() {
-        assertThat(ask(SILENT, WELL).answered()).containsExactly("row");
+        assertThat(ask(SILENT, WELL).requireAny()).containsExactly("row");
     }
 
     @Test
     void aPartNeverPassesForTheWhole() {
-        assertThat(ask(WELL).whole()).containsExactly("row");
-        assertThatThrownBy(ask(WELL, SILENT)::whole)
+        assertThat(ask(WELL).requireAll()).containsExactly("row");
+        assertThatThrownBy(ask(WELL, SILENT)::requireAll)
                 .hasMessage("Catalog 10.0.0.1:9873 did not answer: refused");
     }
 
@@ -44,7 +44,7 @@ class CatalogResponsesTest {
         List<UUID> clients = Stream.generate(UUID::randomUUID).limit(5).toList();
         List<Endpoint> asked = new ArrayList<>();
         List<List<UUID>> parts = new ArrayList<>();
-        CatalogResponses.<UUID>inParts(
+        CatalogResponses.<UUID>inBatches(
                         List.of(SILENT, WELL),
                         clients,
                         client ->
@@ -64,6 +64,6 @@ class CatalogResponsesTest {
 
     @Test
     void silenceIsNoEmptyList() {
-        assertThatThrownBy(ask(SILENT)::answered).isInstanceOf(ApiException.class);
+        assertThatThrownBy(ask(SILENT)::requireAny).isInstanceOf(ApiException.class);
     }
 }

@@ -20,21 +20,21 @@ class IdleBackoffTest {
 
     @Test
     void aNodeThatWasJustStirredTakesTheShortPause() throws Exception {
-        nanos.set(IdleBackoff.SETTLES.toNanos() - 1);
-        assertThat(backoff.isCalm()).isFalse();
-        backoff.rest(Duration.ofMillis(1), NEVER);
+        nanos.set(IdleBackoff.IDLE_TIMEOUT.toNanos() - 1);
+        assertThat(backoff.isIdle()).isFalse();
+        backoff.sleep(Duration.ofMillis(1), NEVER);
     }
 
     @Test
     void theRestOfACalmNodeEndsByItself() throws Exception {
-        nanos.set(IdleBackoff.SETTLES.toNanos());
-        backoff.rest(NEVER, Duration.ofMillis(1));
-        assertThat(backoff.isCalm()).isTrue();
+        nanos.set(IdleBackoff.IDLE_TIMEOUT.toNanos());
+        backoff.sleep(NEVER, Duration.ofMillis(1));
+        assertThat(backoff.isIdle()).isTrue();
     }
 
     @Test
     void anEntryOfTheLogWakesEveryLoop() throws Exception {
-        nanos.set(IdleBackoff.SETTLES.toNanos());
+        nanos.set(IdleBackoff.IDLE_TIMEOUT.toNanos());
         List<FutureTask<Boolean>> loops = List.of(resting(), resting());
         backoff.applied(UUID.randomUUID(), 1, 1, ClusterState.empty());
         for (FutureTask<Boolean> loop : loops) {
@@ -45,8 +45,8 @@ class IdleBackoffTest {
     private FutureTask<Boolean> resting() throws InterruptedException {
         FutureTask<Boolean> loop =
                 new FutureTask<>(() -> {
-                    backoff.rest(NEVER, NEVER);
-                    return backoff.isCalm();
+                    backoff.sleep(NEVER, NEVER);
+                    return backoff.isIdle();
                 });
         Thread thread = Thread.ofPlatform().daemon().start(loop);
         Polling.await().until(() -> thread.getState() == Thread.State.TIMED_WAITING);

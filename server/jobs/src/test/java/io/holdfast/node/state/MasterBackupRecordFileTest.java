@@ -150,7 +150,7 @@ class MasterBackupRecordFileTest {
             mbr.update(leaving, leaving.epoch());
         }
         try (MasterBackupRecordFile mbr = open()) {
-            mbr.whenWritten(told::add);
+            mbr.setWriteListener(told::add);
             mbr.update(FIRST, FIRST.epoch());
             mbr.update(NEXT, NEXT.epoch());
             mbr.update(leaving, NEXT.epoch());

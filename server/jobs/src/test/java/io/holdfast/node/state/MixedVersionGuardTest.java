@@ -31,16 +31,16 @@ class MixedVersionGuardTest {
                                 Map.of("via", "slack", "report", "daily"),
                                 "",
                                 Optional.empty()));
-        assertThatThrownBy(() -> mixed.requireKnown(report))
+        assertThatThrownBy(() -> mixed.requireSupported(report))
                 .hasMessageContaining("alert 'ops': it needs 0.3 on every node");
-        upgraded.requireKnown(report);
+        upgraded.requireSupported(report);
     }
 
     @Test
     void aMoveToAnotherDedupDomainWaitsForTheLastNode() {
         Resource client =
                 TestCluster.create().state().resource(TestCluster.CRIT).orElseThrow().resource();
-        mixed.requireKnown(put(client));
+        mixed.requireSupported(put(client));
         StateCommand moved = put(client.withOptional(DedupDomainMoveFields.MOVE, "AA=="));
         // Without Raft: the command must not get so far.
         RaftClusterStateStore log =
@@ -55,7 +55,7 @@ class MixedVersionGuardTest {
         assertThatThrownBy(() -> log.submit(moved))
                 .hasMessageContaining(
                         "client 'crit': it needs 0.3 on every node, and node d2 runs 0.2");
-        upgraded.requireKnown(moved);
+        upgraded.requireSupported(moved);
     }
 
     @Test
@@ -74,20 +74,20 @@ class MixedVersionGuardTest {
                 put(
                         EditableResourceType.DEVICE.resource(
                                 new UUID(7, 7), "pool", fields, "", Optional.empty()));
-        assertThatThrownBy(() -> mixed.requireKnown(device))
+        assertThatThrownBy(() -> mixed.requireSupported(device))
                 .hasMessageContaining("device 'pool': it needs 0.3");
-        upgraded.requireKnown(device);
+        upgraded.requireSupported(device);
     }
 
     @Test
     void aLockUntilExpiryWaitsForTheLastNode() {
         UUID id = new UUID(0x70, 1);
         TestCluster cluster = TestCluster.create().set(id, Map.of("lock", "P30D"));
-        mixed.requireKnown(put(cluster.state().resource(id).orElseThrow().resource()));
+        mixed.requireSupported(put(cluster.state().resource(id).orElseThrow().resource()));
         cluster.set(id, Map.of("lock", "until-expiry"));
         StateCommand locked = put(cluster.state().resource(id).orElseThrow().resource());
-        assertThatThrownBy(() -> mixed.requireKnown(locked))
+        assertThatThrownBy(() -> mixed.requireSupported(locked))
                 .hasMessageContaining("policy 'month': it needs 0.3");
-        upgraded.requireKnown(locked);
+        upgraded.requireSupported(locked);
     }
 }

@@ -21,14 +21,14 @@ class MovedNodeAddressesTest {
     }
 
     private String at(String logical, Site site) {
-        return cluster.lookup().at(Endpoint.parse(logical), site).orElseThrow().toString();
+        return cluster.lookup().addressAt(Endpoint.parse(logical), site).orElseThrow().toString();
     }
 
     @Test
     void storagesAndCatalogsFollowTheirNodeAndTheMediaKeepsItsName() {
         Identifier stored =
                 Identifier.parse(TestCluster.STORAGE + "?READ:IP:127.10.11.45?/mtree/backup");
-        assertThat(cluster.lookup().physical(stored))
+        assertThat(cluster.lookup().toPhysical(stored))
                 .hasToString("l.example:6543?READ:IP:127.10.11.45?/mtree/backup");
         assertThat(cluster.lookup().view(stored, Site.DR).physical())
                 .isEqualTo("d.example:3456?READ:IP:127.50.4.4?/mtree/backup");

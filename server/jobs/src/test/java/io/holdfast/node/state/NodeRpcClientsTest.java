@@ -37,23 +37,25 @@ class NodeRpcClientsTest {
     @Test
     void theAddressSaysWhichSiteIsMeant() {
         Resource client = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, dr));
-        assertThat(NodeRpcClients.twin(client, HOME, Site.DR)).contains(dr);
-        assertThat(NodeRpcClients.twin(client, AWAY, Site.LOCAL)).contains(local);
+        assertThat(NodeRpcClients.otherAgentKey(client, HOME, Site.DR)).contains(dr);
+        assertThat(NodeRpcClients.otherAgentKey(client, AWAY, Site.LOCAL)).contains(local);
     }
 
     @Test
     void ofAnyOtherAddressTheActiveSiteDoes() {
         Resource client = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, dr));
         Endpoint mapped = Endpoint.parse("127.50.4.23:3456");
-        assertThat(NodeRpcClients.twin(client, mapped, Site.LOCAL)).contains(dr);
-        assertThat(NodeRpcClients.twin(client, mapped, Site.DR)).contains(local);
+        assertThat(NodeRpcClients.otherAgentKey(client, mapped, Site.LOCAL)).contains(dr);
+        assertThat(NodeRpcClients.otherAgentKey(client, mapped, Site.DR)).contains(local);
     }
 
     @Test
     void theOnlyAgentOfAClientIsNeverRefused() {
-        assertThat(NodeRpcClients.twin(client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR))
+        assertThat(
+                        NodeRpcClients.otherAgentKey(
+                                client(AWAY, Map.of(Site.LOCAL, local)), AWAY, Site.DR))
                 .isEmpty();
         Resource same = client(AWAY, Map.of(Site.LOCAL, local, Site.DR, local));
-        assertThat(NodeRpcClients.twin(same, AWAY, Site.DR)).isEmpty();
+        assertThat(NodeRpcClients.otherAgentKey(same, AWAY, Site.DR)).isEmpty();
     }
 }

@@ -28,19 +28,19 @@ class SiteAckProgressTest {
     }
 
     private boolean recorded() {
-        return acknowledged.isRecorded(job, () -> 30);
+        return acknowledged.isJobReplicated(job, () -> 30);
     }
 
     @Test
     void aJobIsRecordedOnceItsOwnIndexIsAtBothSites() {
-        acknowledged.recorded(LINEAGE, job.id(), 12);
-        acknowledged.recorded(LINEAGE, job.id(), 20);
+        acknowledged.recordJobIndex(LINEAGE, job.id(), 12);
+        acknowledged.recordJobIndex(LINEAGE, job.id(), 20);
         acknowledge(19);
         assertThat(recorded()).isFalse();
         acknowledge(20);
         assertThat(recorded()).isTrue();
-        assertThat(acknowledged.otherSite()).isEqualTo(20);
-        assertThat(acknowledged.ownSite(25)).as("the leader alone is a quorum").isEqualTo(25);
+        assertThat(acknowledged.otherSiteIndex()).isEqualTo(20);
+        assertThat(acknowledged.ownSiteIndex(25)).as("the leader alone is a quorum").isEqualTo(25);
     }
 
     @Test
@@ -53,23 +53,23 @@ class SiteAckProgressTest {
 
     @Test
     void anotherLineagesIndexesMeanNothing() {
-        acknowledged.recorded(new UUID(9, 9), job.id(), 1_000);
+        acknowledged.recordJobIndex(new UUID(9, 9), job.id(), 1_000);
         acknowledge(10);
         assertThat(recorded()).isTrue();
     }
 
     @Test
     void whoLeadsNothingKnowsOfNoAcknowledgement() {
-        SiteAckProgress.NOTHING.recorded(LINEAGE, job.id(), 1);
-        assertThat(SiteAckProgress.NOTHING.isRecorded(job, () -> 0)).isFalse();
-        assertThat(SiteAckProgress.NOTHING.protectedIndex()).isEqualTo(-1);
+        SiteAckProgress.NOT_LEADER.recordJobIndex(LINEAGE, job.id(), 1);
+        assertThat(SiteAckProgress.NOT_LEADER.isJobReplicated(job, () -> 0)).isFalse();
+        assertThat(SiteAckProgress.NOT_LEADER.protectedIndex()).isEqualTo(-1);
     }
 
     @Test
     void manyJobsAreForgottenOnTheSafeSide() {
-        acknowledged.recorded(LINEAGE, job.id(), 11);
+        acknowledged.recordJobIndex(LINEAGE, job.id(), 11);
         for (int i = 0; i < 10_000; i++) {
-            acknowledged.recorded(LINEAGE, new UUID(7, i), 100 + i);
+            acknowledged.recordJobIndex(LINEAGE, new UUID(7, i), 100 + i);
         }
         acknowledge(11);
         assertThat(recorded()).as("it may have been any of them").isFalse();

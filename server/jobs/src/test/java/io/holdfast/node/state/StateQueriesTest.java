@@ -46,10 +46,11 @@ class StateQueriesTest {
     void aCertificateIsCalledByItsClientsName() {
         StateQueries lookup = TestCluster.create().lookup();
         String cluster = "holdfast://" + new UUID(1, 1);
-        assertThat(lookup.subject(cluster + "/agent/" + TestCluster.CRIT)).isEqualTo("client crit");
-        assertThat(lookup.subject(cluster + "/agent/gone")).isEqualTo("client gone");
-        assertThat(lookup.subject(cluster + "/node/d1")).isEqualTo("node d1");
-        assertThat(lookup.subject("node d1")).isEqualTo("node d1");
+        assertThat(lookup.displayName(cluster + "/agent/" + TestCluster.CRIT))
+                .isEqualTo("client crit");
+        assertThat(lookup.displayName(cluster + "/agent/gone")).isEqualTo("client gone");
+        assertThat(lookup.displayName(cluster + "/node/d1")).isEqualTo("node d1");
+        assertThat(lookup.displayName("node d1")).isEqualTo("node d1");
     }
 
     @Test
@@ -79,7 +80,7 @@ class StateQueriesTest {
         assertThat(lookup.policy(crit).name()).isEqualTo("month");
         assertThat(lookup.device(crit).name()).isEqualTo("disk");
         assertThat(lookup.catalog(crit).name()).isEqualTo("main");
-        assertThat(lookup.key(crit).domain()).isEqualTo(TestCluster.DOMAIN);
+        assertThat(lookup.domainKey(crit).domain()).isEqualTo(TestCluster.DOMAIN);
         assertThat(lookup.devices()).containsExactly(lookup.device(crit));
         assertThat(lookup.catalogs()).containsExactly(lookup.catalog(crit));
     }
@@ -112,7 +113,7 @@ class StateQueriesTest {
 
     @Test
     void beforeTheSeedThereIsNoMbr() {
-        StateQueries lookup = StateQueries.in(ClusterState.empty());
+        StateQueries lookup = StateQueries.of(ClusterState.empty());
         refusal(ApiException.Kind.UNAVAILABLE, lookup::mbr);
         assertThat(lookup.clients()).isEmpty();
     }
@@ -121,25 +122,25 @@ class StateQueriesTest {
     void addressesAreServedWhereTheSiteHasThem() {
         StateQueries lookup = TestCluster.create().lookup();
         Endpoint storage = Endpoint.parse(TestCluster.STORAGE);
-        assertThat(lookup.at(storage, Site.LOCAL)).contains(storage);
-        assertThat(lookup.at(storage, Site.DR)).contains(Endpoint.parse("127.50.4.4:3456"));
-        assertThat(lookup.at(Endpoint.parse("127.10.11.44:9873"), Site.DR))
+        assertThat(lookup.addressAt(storage, Site.LOCAL)).contains(storage);
+        assertThat(lookup.addressAt(storage, Site.DR)).contains(Endpoint.parse("127.50.4.4:3456"));
+        assertThat(lookup.addressAt(Endpoint.parse("127.10.11.44:9873"), Site.DR))
                 .contains(Endpoint.parse("127.50.4.4:9873"));
-        assertThat(lookup.at(Endpoint.parse("127.10.11.22:3456"), Site.DR))
+        assertThat(lookup.addressAt(Endpoint.parse("127.10.11.22:3456"), Site.DR))
                 .contains(Endpoint.parse("127.50.4.22:3456"));
         Endpoint lost = Endpoint.parse("127.10.11.23:3456");
-        assertThat(lookup.at(lost, Site.LOCAL)).contains(lost);
-        assertThat(lookup.at(lost, Site.DR)).isEmpty();
+        assertThat(lookup.addressAt(lost, Site.LOCAL)).contains(lost);
+        assertThat(lookup.addressAt(lost, Site.DR)).isEmpty();
     }
 
     @Test
     void theEpochSaysWhereAnIdentifierIsDialled() {
         String logical = TestCluster.STORAGE + "?WRITE:IP:127.10.11.45,dedupe?/mtree/backup/x";
         TestCluster cluster = TestCluster.create();
-        assertThat(cluster.lookup().physical(Identifier.parse(logical))).hasToString(logical);
+        assertThat(cluster.lookup().toPhysical(Identifier.parse(logical))).hasToString(logical);
         StateQueries dr = cluster.failover(DR).lookup();
         assertThat(dr.mbr().epoch()).isEqualTo(DR);
-        assertThat(dr.physical(Identifier.parse(logical)))
+        assertThat(dr.toPhysical(Identifier.parse(logical)))
                 .hasToString("127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/mtree/backup/x");
         IdentifierView view = dr.view(logical);
         assertThat(view.logical()).isEqualTo(logical);
@@ -153,7 +154,10 @@ class StateQueriesTest {
     void anAddressWithoutAMappingIsRefusedByName() {
         StateQueries dr = TestCluster.create().failover(DR).lookup();
         String logical = "127.10.11.23:3456?READ?/data";
-        assertThat(refusal(ApiException.Kind.REFUSED, () -> dr.physical(Identifier.parse(logical))))
+        assertThat(
+                        refusal(
+                                ApiException.Kind.REFUSED,
+                                () -> dr.toPhysical(Identifier.parse(logical))))
                 .hasMessageContaining("127.10.11.23:3456");
         IdentifierView view = dr.view(logical);
         assertThat(view.physical()).isNull();
@@ -166,10 +170,10 @@ class StateQueriesTest {
         StateQueries lookup = TestCluster.create().lookup();
         StateQueries.Client crit = lookup.client("crit");
         StateQueries.Client noncrit = lookup.client("noncrit");
-        assertThat(lookup.suspension(crit, Site.LOCAL)).isEmpty();
-        assertThat(lookup.suspension(crit, Site.DR)).isEmpty();
-        assertThat(lookup.suspension(noncrit, Site.LOCAL)).isEmpty();
-        assertThat(lookup.suspension(noncrit, Site.DR))
+        assertThat(lookup.suspensionReason(crit, Site.LOCAL)).isEmpty();
+        assertThat(lookup.suspensionReason(crit, Site.DR)).isEmpty();
+        assertThat(lookup.suspensionReason(noncrit, Site.LOCAL)).isEmpty();
+        assertThat(lookup.suspensionReason(noncrit, Site.DR))
                 .hasValueSatisfying(why ->
                         assertThat(why)
                                 .startsWith("SUSPENDED_IN_DR: ")
@@ -184,20 +188,20 @@ class StateQueriesTest {
         cluster.apply(
                 new StateCommand.StorageFailover(storage, Site.DR, List.of(), "ada", "burnt"));
         StateQueries lookup = cluster.reread();
-        assertThat(lookup.now(storage)).contains(Endpoint.parse("127.50.4.4:3456"));
+        assertThat(lookup.currentAddress(storage)).contains(Endpoint.parse("127.50.4.4:3456"));
         assertThat(
-                        lookup.physical(
+                        lookup.toPhysical(
                                         Identifier.parse(
                                                 TestCluster.STORAGE
                                                         + "?WRITE:IP:127.10.11.45,dedupe?/x"))
                                 .toString())
                 .isEqualTo("127.50.4.4:3456?WRITE:IP:127.50.4.4,dedupe?/x");
-        assertThat(lookup.now(Endpoint.parse("127.10.11.44:9873")))
+        assertThat(lookup.currentAddress(Endpoint.parse("127.10.11.44:9873")))
                 .contains(Endpoint.parse("127.10.11.44:9873"));
-        assertThat(lookup.now(Endpoint.parse("127.10.11.22:3456")))
+        assertThat(lookup.currentAddress(Endpoint.parse("127.10.11.22:3456")))
                 .contains(Endpoint.parse("127.10.11.22:3456"));
-        assertThat(lookup.at(storage, Site.LOCAL)).contains(storage);
+        assertThat(lookup.addressAt(storage, Site.LOCAL)).contains(storage);
         cluster.apply(new StateCommand.StorageFailback(storage, List.of(), "ada"));
-        assertThat(cluster.reread().now(storage)).contains(storage);
+        assertThat(cluster.reread().currentAddress(storage)).contains(storage);
     }
 }

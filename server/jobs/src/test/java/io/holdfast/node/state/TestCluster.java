@@ -190,7 +190,7 @@ public final class TestCluster {
     }
 
     public StateQueries lookup() {
-        return StateQueries.in(state);
+        return StateQueries.of(state);
     }
 
     /** Time of the newest entry. */
@@ -245,7 +245,7 @@ public final class TestCluster {
 
     /** What a new leader has: the same state, read back from its bytes. */
     public StateQueries reread() {
-        return StateQueries.in(ClusterState.parse(state.toBytes()));
+        return StateQueries.of(ClusterState.parse(state.toBytes()));
     }
 
     /** The other site goes on from this state by force; this cluster stays as it is. */
@@ -384,7 +384,7 @@ public final class TestCluster {
 
     /** @param more free fields of its catalog row */
     public JobRecord complete(JobRecord job, long files, Map<String, String> more) {
-        CatalogRecord row = JobPlanner.row(lookup(), job, 1000, more);
+        CatalogRecord row = JobPlanner.catalogRow(lookup(), job, 1000, more);
         apply(
                 new StateCommand.JobEnded(
                         job.id(),

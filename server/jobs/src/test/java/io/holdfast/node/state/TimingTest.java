@@ -16,7 +16,7 @@ class TimingTest {
     void theProductKeepsItsRealValues() {
         assertThat(Timing.REAL.clock()).isSameAs(InstantSource.system());
         assertThat(Wait.values())
-                .extracting(wait -> wait + " " + Timing.REAL.of(wait))
+                .extracting(wait -> wait + " " + Timing.REAL.durationOf(wait))
                 .containsExactly(
                         "MAX_LOOP_PAUSE PT1M",
                         "AGENT_LOST PT1M",
@@ -35,9 +35,9 @@ class TimingTest {
                         .with(Wait.ALERT_RETRY, Duration.ofSeconds(1));
 
         assertThat(derived.clock().instant()).isEqualTo(Instant.EPOCH);
-        assertThat(derived.of(Wait.AGENT_LOST)).hasSeconds(3);
-        assertThat(derived.of(Wait.ALERT_RETRY)).hasSeconds(1);
-        assertThat(derived.of(Wait.AGENT_PROBE)).hasSeconds(30);
+        assertThat(derived.durationOf(Wait.AGENT_LOST)).hasSeconds(3);
+        assertThat(derived.durationOf(Wait.ALERT_RETRY)).hasSeconds(1);
+        assertThat(derived.durationOf(Wait.AGENT_PROBE)).hasSeconds(30);
     }
 
     @Test
@@ -54,9 +54,9 @@ class TimingTest {
                 new IdleBackoff(
                         nanos::get, Timing.REAL.with(Wait.MAX_LOOP_PAUSE, Duration.ofMillis(1)));
 
-        backoff.rest(Duration.ofHours(1), Duration.ofHours(1));
-        nanos.set(IdleBackoff.SETTLES.toNanos());
-        assertThat(backoff.isCalm()).isTrue();
-        backoff.rest(Duration.ofHours(1), Duration.ofHours(1));
+        backoff.sleep(Duration.ofHours(1), Duration.ofHours(1));
+        nanos.set(IdleBackoff.IDLE_TIMEOUT.toNanos());
+        assertThat(backoff.isIdle()).isTrue();
+        backoff.sleep(Duration.ofHours(1), Duration.ofHours(1));
     }
 }

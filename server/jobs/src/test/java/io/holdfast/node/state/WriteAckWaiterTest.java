@@ -59,7 +59,7 @@ class WriteAckWaiterTest {
         }
 
         @Override
-        public WriteAckRules.Lead lead(UUID which) {
+        public WriteAckRules.Lead leadership(UUID which) {
             return which.equals(lineage) ? lead : WriteAckRules.Lead.LOST;
         }
 
@@ -95,7 +95,7 @@ class WriteAckWaiterTest {
     private final WriteAckWaiter acks = new WriteAckWaiter(leader, Duration.ofSeconds(10));
 
     private Saved<String> saved() {
-        return acks.saved(LINEAGE, INDEX, true, "done");
+        return acks.awaitAck(LINEAGE, INDEX, true, "done");
     }
 
     private ApiException unknown() {
@@ -181,13 +181,13 @@ class WriteAckWaiterTest {
     @Test
     void aSiteThatAnswersAndAcknowledgesNothingIsNotInTime() {
         boolean[] overdue = new boolean[2];
-        leader.at(2_900, () -> overdue[0] = acks.isOverdue(Duration.ofSeconds(3)));
-        leader.at(3_100, () -> overdue[1] = acks.isOverdue(Duration.ofSeconds(3)));
+        leader.at(2_900, () -> overdue[0] = acks.hasOverdueWrite(Duration.ofSeconds(3)));
+        leader.at(3_100, () -> overdue[1] = acks.hasOverdueWrite(Duration.ofSeconds(3)));
         assertThat(unknown())
                 .hasMessageContaining("has not acknowledged it in 20000 ms")
                 .hasMessageContaining("replication is SYNC");
         assertThat(overdue).containsExactly(false, true);
-        assertThat(acks.isOverdue(Duration.ofSeconds(3))).as("nobody waits now").isFalse();
+        assertThat(acks.hasOverdueWrite(Duration.ofSeconds(3))).as("nobody waits now").isFalse();
     }
 
     // ---------------------------------------------------------------- protection
@@ -196,9 +196,10 @@ class WriteAckWaiterTest {
     void protectionRefusesWhatCannotBeProtectedBeforeItIsDone() {
         leader.record(ReplicationStatus.Mode.ASYNC);
         leader.replication = ReplicationState.ASYNC;
-        assertThatCode(() -> acks.require("the hold")).doesNotThrowAnyException();
+        assertThatCode(() -> acks.checkAckPolicy("the hold")).doesNotThrowAnyException();
         choose(AckPolicy.PROTECTION);
-        ApiException e = catchThrowableOfType(ApiException.class, () -> acks.require("the hold"));
+        ApiException e =
+                catchThrowableOfType(ApiException.class, () -> acks.checkAckPolicy("the hold"));
         assertThat(e.kind()).isEqualTo(ApiException.Kind.REFUSED);
         assertThat(e)
                 .hasMessageContaining("Refused the hold")
@@ -208,7 +209,7 @@ class WriteAckWaiterTest {
         assertThat(e.next()).contains("holdfast ack-policy availability");
         assertThat(acks.count(WriteAckWaiter.Outcome.REFUSED)).isEqualTo(1);
         leader.replication = ReplicationState.CATCHUP;
-        assertThatCode(() -> acks.require("the hold")).doesNotThrowAnyException();
+        assertThatCode(() -> acks.checkAckPolicy("the hold")).doesNotThrowAnyException();
     }
 
     @Test
@@ -232,7 +233,7 @@ class WriteAckWaiterTest {
         choose(AckPolicy.PROTECTION);
         leader.record(ReplicationStatus.Mode.ASYNC);
         leader.replication = ReplicationState.ASYNC;
-        assertThat(acks.saved(LINEAGE, INDEX, false, "").level()).isEqualTo(Level.UNPROTECTED);
+        assertThat(acks.awaitAck(LINEAGE, INDEX, false, "").level()).isEqualTo(Level.UNPROTECTED);
     }
 
     // ---------------------------------------------------------------- what is at risk
@@ -240,12 +241,12 @@ class WriteAckWaiterTest {
     @Test
     void whatIsOnItsWayIsNotShownAsARisk() {
         leader.at(50, () -> leader.protectedIndex = INDEX + 2);
-        assertThat(acks.settled().changes()).isZero();
+        assertThat(acks.atRiskAfterSettling().changes()).isZero();
         leader.protectedIndex = INDEX;
-        assertThat(acks.settled().changes()).as("it did not arrive").isEqualTo(2);
+        assertThat(acks.atRiskAfterSettling().changes()).as("it did not arrive").isEqualTo(2);
         long before = leader.millis;
         leader.replication = ReplicationState.ASYNC;
-        assertThat(acks.settled().changes()).isEqualTo(2);
+        assertThat(acks.atRiskAfterSettling().changes()).isEqualTo(2);
         assertThat(leader.millis).as("nothing is on its way").isEqualTo(before);
     }
 

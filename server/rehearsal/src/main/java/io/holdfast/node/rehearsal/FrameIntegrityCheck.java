@@ -18,7 +18,7 @@ import java.util.UUID;
  */
 final class FrameIntegrityCheck {
     private static final int MAX_PROBLEMS = 20;
-    private static final UUID NOBODY = new UUID(0, 0);
+    private static final UUID NO_SESSION = new UUID(0, 0);
 
     private final RehearsalSandbox sandbox;
     private final ReadOnlyStoreView view;
@@ -30,7 +30,7 @@ final class FrameIntegrityCheck {
     private FrameIntegrityCheck(RehearsalSandbox sandbox) {
         this.sandbox = sandbox;
         this.view = sandbox.view();
-        this.store = view.frames(NOBODY);
+        this.store = view.frames(NO_SESSION);
     }
 
     /**
@@ -47,7 +47,7 @@ final class FrameIntegrityCheck {
     }
 
     /** Checks a piece. @throws InterruptedException when the rehearsal is stopped */
-    static Result of(RehearsalSandbox sandbox, ChunkId pieceHeader, long deadlineNanos)
+    static Result run(RehearsalSandbox sandbox, ChunkId pieceHeader, long deadlineNanos)
             throws IOException, InterruptedException {
         FrameIntegrityCheck check = new FrameIntegrityCheck(sandbox);
         boolean whole = check.walk(pieceHeader, deadlineNanos);
@@ -59,9 +59,9 @@ final class FrameIntegrityCheck {
             throws IOException, InterruptedException {
         BitSet seen = new BitSet();
         MarkQueue waiting = new MarkQueue();
-        add(pieceHeader, seen, waiting);
+        enqueue(pieceHeader, seen, waiting);
         while (!waiting.isEmpty() && problems.size() < MAX_PROBLEMS) {
-            sandbox.requireGoingOn();
+            sandbox.requireNotStopped();
             if (System.nanoTime() - deadlineNanos > 0) {
                 return false;
             }
@@ -70,12 +70,12 @@ final class FrameIntegrityCheck {
                 if (view.pooling().isPooled() && store.find(child) < 0) {
                     elsewhere.add(child);
                 } else {
-                    add(child, seen, waiting);
+                    enqueue(child, seen, waiting);
                 }
             }
             // Chunks on other pool members are read once per reference, without deduplication.
             for (int i = 0; i < elsewhere.size() && problems.size() < MAX_PROBLEMS; i++) {
-                sandbox.requireGoingOn();
+                sandbox.requireNotStopped();
                 if (System.nanoTime() - deadlineNanos > 0) {
                     return false;
                 }
@@ -102,7 +102,7 @@ final class FrameIntegrityCheck {
         }
     }
 
-    private void add(ChunkId id, BitSet seen, MarkQueue waiting) {
+    private void enqueue(ChunkId id, BitSet seen, MarkQueue waiting) {
         int number = store.number(id);
         if (number < 0) {
             if (problems.size() < MAX_PROBLEMS) {

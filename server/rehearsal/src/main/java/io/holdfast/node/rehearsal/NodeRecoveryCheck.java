@@ -28,7 +28,7 @@ final class NodeRecoveryCheck {
     private NodeRecoveryCheck() {}
 
     /** Runs the check, and adds its findings and one step to the run. */
-    static void play(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
+    static void check(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         try {
             String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
@@ -38,29 +38,30 @@ final class NodeRecoveryCheck {
                             ClusterFolderLayout.readPublicKey(
                                     node.identity().resolve("cluster-pub.pem")));
             if (MbrRecoveryKeys.in(text).isEmpty()) {
-                run.gap(
+                run.addGap(
                         "The MBR "
                                 + node.mbr()
                                 + " has no keys, so no recovery can begin with it. "
                                 + MbrRecoveryKeys.HOW_TO_GET);
             }
         } catch (IOException | FormatException e) {
-            run.problem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
+            run.addProblem("The MBR " + node.mbr() + " is not usable: " + ErrorText.of(e));
         }
         Optional<StateBackupFile> copy =
                 StateBackupFile.read(
                         new NodeStoreBinding(node).folder(),
                         ClusterFolderLayout.readClusterKey(node.identity()),
-                        run::problem);
+                        run::addProblem);
         if (copy.isEmpty()) {
-            run.problem(
+            run.addProblem(
                     "The store of node "
                             + node.node()
                             + " has no copy of the cluster state: nothing could be recovered from it alone");
             return;
         }
-        String rows = rows(copy.get().tail().materialize(), node.site(), sandbox, run);
-        run.step(
+        String rows =
+                checkCatalogRebuild(copy.get().tail().materialize(), node.site(), sandbox, run);
+        run.recordStep(
                 "recovery",
                 "MBR, the store's cluster state of " + copy.get().written() + ", " + rows);
     }
@@ -70,12 +71,13 @@ final class NodeRecoveryCheck {
      *
      * @return a summary for display
      */
-    static String rows(ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
+    static String checkCatalogRebuild(
+            ClusterState copy, Site site, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         CatalogRowBuilder rows = new CatalogRowBuilder(copy);
         long same = 0;
         for (ChunkStore.TailEntry frame : sandbox.pieces()) {
-            sandbox.requireGoingOn();
+            sandbox.requireNotStopped();
             try {
                 CatalogRowBuilder.Found found =
                         rows.next(PieceHeader.parse(sandbox.view().read(frame.id())));
@@ -86,7 +88,8 @@ final class NodeRecoveryCheck {
                                 .isPresent();
                 same += listed && found.kind() != CatalogRowBuilder.Kind.LEFT_BEHIND ? 1 : 0;
             } catch (StoreException.Missing | StoreException.Corrupt e) {
-                run.problem("A recovery could not read the header of a backup: " + e.getMessage());
+                run.addProblem(
+                        "A recovery could not read the header of a backup: " + e.getMessage());
             }
         }
         ClusterState state = sandbox.tail().materialize();
@@ -95,7 +98,7 @@ final class NodeRecoveryCheck {
                 state.expiries().stream().filter(e -> !e.isEverywhere() && e.isAt(site)).count()
                         + state.lostPieces().size();
         if (same + elsewhere < listed) {
-            run.problem(
+            run.addProblem(
                     "A recovery from this store would list "
                             + same
                             + " of the catalog's "
@@ -106,6 +109,6 @@ final class NodeRecoveryCheck {
                 + " of "
                 + listed
                 + " rows from the store"
-                + rows.twins().map(said -> ". " + said).orElse("");
+                + rows.duplicatesWarning().map(note -> ". " + note).orElse("");
     }
 }

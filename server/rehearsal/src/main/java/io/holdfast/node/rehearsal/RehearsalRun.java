@@ -68,10 +68,10 @@ import org.slf4j.LoggerFactory;
  */
 final class RehearsalRun {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalRun.class);
-    private static final Duration HELLO = Duration.ofSeconds(3);
+    private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(3);
 
     /** Sampling stops after this time, because the command that waits for the report gives up after 30 minutes. */
-    private static final Duration LIMIT = Duration.ofMinutes(25);
+    private static final Duration TIME_LIMIT = Duration.ofMinutes(25);
 
     private static final int MAX_FINDINGS = 100;
 
@@ -82,9 +82,9 @@ final class RehearsalRun {
     private static final int MAX_DATABASES = 300;
 
     private final UUID id;
-    private final String node;
+    private final String nodeId;
     private final SiteStateMachineConfig config;
-    private final int pieces;
+    private final int maxSamples;
     private final long startMicros;
     private final long startNanos = System.nanoTime();
     private final List<StepView> steps = new ArrayList<>();
@@ -92,62 +92,66 @@ final class RehearsalRun {
     private final List<RehearsalView.Sample> samples = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> gaps = new ArrayList<>();
-    private final Map<UUID, Endpoint> answering = new HashMap<>();
+    private final Map<UUID, Endpoint> sampleAgents = new HashMap<>();
 
     /** Clients without a stand-in whose own agent answers. They are in production, so they restore no samples. */
-    private final Set<UUID> reachable = ConcurrentHashMap.newKeySet();
+    private final Set<UUID> reachableSurvivors = ConcurrentHashMap.newKeySet();
 
     private long stepNanos = startNanos;
-    private long commandNanos = startNanos;
+    private long failoverStartNanos = startNanos;
     private @Nullable Epoch sandboxEpoch;
     private @Nullable UUID sandboxLineage;
     private RehearsalView.Snapshot snapshot = new RehearsalView.Snapshot(0, "unknown", 0, 0, 0, 0);
-    private @Nullable Long writable;
-    private @Nullable Long firstCritical;
-    private @Nullable Long firstByte;
-    private @Nullable Long allSamples;
+    private @Nullable Long writableMillis;
+    private @Nullable Long firstCriticalMillis;
+    private @Nullable Long firstByteMillis;
+    private @Nullable Long allSamplesMillis;
 
     RehearsalRun(
-            UUID id, String node, SiteStateMachineConfig config, int pieces, long startMicros) {
+            UUID id,
+            String nodeId,
+            SiteStateMachineConfig config,
+            int maxSamples,
+            long startMicros) {
         this.id = id;
-        this.node = node;
+        this.nodeId = nodeId;
         this.config = config;
-        this.pieces = pieces;
+        this.maxSamples = maxSamples;
         this.startMicros = startMicros;
     }
 
     // ---------------------------------------------------------------- findings
 
-    public void step(String name, String detail) {
+    public void recordStep(String name, String detail) {
         long now = System.nanoTime();
         steps.add(new StepView(name, (now - stepNanos) / 1_000_000, detail));
         stepNanos = now;
     }
 
-    public void problem(String what) {
-        LOG.warn("Rehearsal {}: {}", id, what);
+    public void addProblem(String message) {
+        LOG.warn("Rehearsal {}: {}", id, message);
         if (problems.size() < MAX_FINDINGS) {
-            problems.add(what);
+            problems.add(message);
         }
     }
 
-    void gap(String what) {
+    void addGap(String message) {
         if (gaps.size() < MAX_FINDINGS) {
-            gaps.add(what);
+            gaps.add(message);
         }
     }
 
-    private Duration left() {
-        return LIMIT.minusNanos(System.nanoTime() - startNanos);
+    private Duration timeLeft() {
+        return TIME_LIMIT.minusNanos(System.nanoTime() - startNanos);
     }
 
     /** Allows one sample half of the remaining time, so that a hung agent leaves time for the others. */
-    private Duration share() {
-        return left().dividedBy(2);
+    private Duration sampleTimeout() {
+        return timeLeft().dividedBy(2);
     }
 
-    private Long sinceCommand() {
-        return (System.nanoTime() - commandNanos) / 1_000_000;
+    private Long millisSinceFailover() {
+        return (System.nanoTime() - failoverStartNanos) / 1_000_000;
     }
 
     // ---------------------------------------------------------------- steps
@@ -157,7 +161,7 @@ final class RehearsalRun {
      *
      * @param production the node's live catalog, queried for rows that the sandbox's copy lacks
      */
-    void play(RehearsalSandbox sandbox, CatalogDatabase production)
+    void execute(RehearsalSandbox sandbox, CatalogDatabase production)
             throws IOException, CatalogException, InterruptedException {
         ClusterState before = sandbox.tail().materialize();
         List<JobRecord> protectedJobs =
@@ -173,43 +177,47 @@ final class RehearsalRun {
                         sandbox.catalog().status().pieces(),
                         protectedJobs.size(),
                         before.atRisk().size());
-        step("snapshot", "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
+        recordStep(
+                "snapshot",
+                "log entry " + snapshot.entries() + ", " + snapshot.pieces() + " backups");
 
-        commandNanos = System.nanoTime();
-        SandboxFailover site = new SandboxFailover(sandbox.place(), config, this::step);
+        failoverStartNanos = System.nanoTime();
+        SandboxFailover site =
+                new SandboxFailover(sandbox.failoverEnvironment(), config, this::recordStep);
         sandboxLineage = site.lineage();
         ClusterState active = site.promote(before.epoch(), startMicros);
         sandboxEpoch = active.epoch();
         var _ = site.write(new StateCommand.AuditNote("rehearsal", "first write", id.toString()));
-        writable = sinceCommand();
-        step("first write", "acknowledged in the sandbox");
+        writableMillis = millisSinceFailover();
+        recordStep("first write", "acknowledged in the sandbox");
 
-        StateQueries lookup = StateQueries.in(active);
+        StateQueries queries = StateQueries.of(active);
         RequestContext context = WireCodec.rehearsal(sandbox.cluster(), active.epoch());
-        greet(sandbox, lookup, context);
-        rewrite(lookup);
-        step("rewriting", Counts.of(clients.size(), "client"));
+        probeAgents(sandbox, queries, context);
+        checkAddressMapping(queries);
+        recordStep("rewriting", Counts.of(clients.size(), "client"));
 
-        List<CatalogRow> whole = restorable(sandbox, production, protectedJobs);
-        step("protected pieces", whole.size() + " of " + protectedJobs.size() + " can be found");
-        List<CatalogRow> chosen = chosen(lookup, whole);
+        List<CatalogRow> whole = restorableRows(sandbox, production, protectedJobs);
+        recordStep(
+                "protected pieces", whole.size() + " of " + protectedJobs.size() + " can be found");
+        List<CatalogRow> chosen = chooseSamples(queries, whole);
         for (CatalogRow row : chosen) {
-            if (left().isNegative()) {
-                gap(
+            if (timeLeft().isNegative()) {
+                addGap(
                         chosen.size()
                                 - samples.size()
                                 + " backups were not sampled: "
-                                + LIMIT.toMinutes()
+                                + TIME_LIMIT.toMinutes()
                                 + " minutes had passed");
                 break;
             }
-            samples.add(sample(sandbox, lookup, context, row));
+            samples.add(sample(sandbox, queries, context, row));
         }
-        allSamples = samples.isEmpty() ? null : sinceCommand();
-        step("samples", samples.size() + " backups");
+        allSamplesMillis = samples.isEmpty() ? null : millisSinceFailover();
+        recordStep("samples", samples.size() + " backups");
         if (samples.isEmpty()) {
-            gap(
-                    pieces == 0
+            addGap(
+                    maxSamples == 0
                             ? "No backup was sampled: --pieces 0"
                             : whole.isEmpty()
                                     ? "No backup was sampled: none is protected yet"
@@ -226,23 +234,23 @@ final class RehearsalRun {
     }
 
     /** Probes, in parallel, every agent that this site would use. */
-    private void greet(RehearsalSandbox sandbox, StateQueries lookup, RequestContext context)
+    private void probeAgents(RehearsalSandbox sandbox, StateQueries queries, RequestContext context)
             throws InterruptedException {
         Map<UUID, Endpoint> asked = new HashMap<>();
-        for (Client client : lookup.clients()) {
-            if (lookup.suspension(client, config.site()).isEmpty()) {
-                lookup.at(client.view().address(), config.site())
+        for (Client client : queries.clients()) {
+            if (queries.suspensionReason(client, config.site()).isEmpty()) {
+                queries.addressAt(client.view().address(), config.site())
                         .ifPresent(at -> asked.put(client.id(), at));
             }
         }
         Set<UUID> own = new HashSet<>();
         for (Client client :
-                config.site() == Site.DR ? lookup.possibleSurvivors() : List.<Client>of()) {
+                config.site() == Site.DR ? queries.possibleSurvivors() : List.<Client>of()) {
             own.add(client.id());
             asked.put(client.id(), client.view().address());
         }
         // No sample is restored on a roaming client.
-        lookup.clients().stream()
+        queries.clients().stream()
                 .filter(client -> client.view().roaming() && client.view().isAtNeitherSite())
                 .forEach(client -> own.add(client.id()));
         HelloRequest hello = HelloRequest.newBuilder().setContext(context).build();
@@ -250,12 +258,12 @@ final class RehearsalRun {
             asked.forEach((client, at) ->
                     callers.execute(() -> {
                         try {
-                            var _ = agent(sandbox, at, client, HELLO).hello(hello);
+                            var _ = agent(sandbox, at, client, HELLO_TIMEOUT).hello(hello);
                             if (own.contains(client)) {
-                                reachable.add(client);
+                                reachableSurvivors.add(client);
                             } else {
-                                synchronized (answering) {
-                                    answering.put(client, at);
+                                synchronized (sampleAgents) {
+                                    sampleAgents.put(client, at);
                                 }
                             }
                         } catch (StatusRuntimeException e) {
@@ -266,7 +274,7 @@ final class RehearsalRun {
                         }
                     }));
         }
-        sandbox.requireGoingOn();
+        sandbox.requireNotStopped();
     }
 
     private static RehearsalGrpc.RehearsalBlockingStub agent(
@@ -277,25 +285,27 @@ final class RehearsalRun {
     }
 
     /** Resolves every identifier as it would be dialled in the new epoch. */
-    private void rewrite(StateQueries lookup) {
+    private void checkAddressMapping(StateQueries queries) {
         List<Client> sorted =
-                lookup.clients().stream()
+                queries.clients().stream()
                         .sorted(
                                 Comparator.comparing((Client c) -> !c.view().critical())
                                         .thenComparing(c -> c.view().name()))
                         .toList();
         for (Client client : sorted) {
             boolean critical = client.view().critical();
-            Optional<String> suspended = lookup.suspension(client, config.site());
+            Optional<String> suspended = queries.suspensionReason(client, config.site());
             List<IdentifierView> identifiers =
-                    ApiViewFactory.identifiers(lookup, client).stream().map(lookup::view).toList();
+                    ApiViewFactory.identifiers(queries, client).stream()
+                            .map(queries::view)
+                            .toList();
             String refused =
                     identifiers.stream()
                             .map(IdentifierView::refusal)
                             .filter(java.util.Objects::nonNull)
                             .findFirst()
                             .orElse("");
-            boolean reached = reachable.contains(client.id());
+            boolean reached = reachableSurvivors.contains(client.id());
             boolean roams = client.view().roaming() && client.view().isAtNeitherSite();
             String reason =
                     roams && refused.isEmpty()
@@ -307,27 +317,27 @@ final class RehearsalRun {
                                     : suspended.orElse(refused);
             String fate =
                     suspended.isPresent() ? "SUSPENDED" : refused.isEmpty() ? "GOES_ON" : "REFUSED";
-            Endpoint at = answering.get(client.id());
+            Endpoint at = sampleAgents.get(client.id());
             if (critical && !fate.equals("GOES_ON")) {
-                problem(
+                addProblem(
                         "Critical client "
                                 + client.view().name()
                                 + (reached ? " would not continue " : " would not continue: ")
                                 + reason);
             } else if (fate.equals("REFUSED")) {
-                gap("Client " + client.view().name() + " would not continue: " + reason);
+                addGap("Client " + client.view().name() + " would not continue: " + reason);
             } else if (fate.equals("GOES_ON") && at == null && !roams) {
-                gap(
+                addGap(
                         "The agent of client "
                                 + client.view().name()
                                 + " at "
-                                + lookup.at(client.view().address(), config.site())
+                                + queries.addressAt(client.view().address(), config.site())
                                         .map(Endpoint::toString)
                                         .orElse("?")
                                 + " does not answer: its backups would wait for it");
             }
-            if (critical && fate.equals("GOES_ON") && at != null && firstCritical == null) {
-                firstCritical = orderable(lookup, client) ? sinceCommand() : null;
+            if (critical && fate.equals("GOES_ON") && at != null && firstCriticalMillis == null) {
+                firstCriticalMillis = canBackUp(queries, client) ? millisSinceFailover() : null;
             }
             if (clients.size() < RehearsalCoverage.MOST_CLIENTS) {
                 clients.add(
@@ -335,8 +345,8 @@ final class RehearsalRun {
                                 client.view().name(),
                                 critical,
                                 fate,
-                                lookup.assuming(reachable)
-                                        .at(client.view().address(), config.site())
+                                queries.withSurvivors(reachableSurvivors)
+                                        .addressAt(client.view().address(), config.site())
                                         .map(Endpoint::toString)
                                         .orElse(null),
                                 at != null || reached,
@@ -347,14 +357,14 @@ final class RehearsalRun {
     }
 
     /** Whether the client's device, catalog and dedup domain exist. Records a problem if not. */
-    private boolean orderable(StateQueries lookup, Client client) {
+    private boolean canBackUp(StateQueries queries, Client client) {
         try {
-            var _ = lookup.key(client);
-            var _ = lookup.device(client);
-            var _ = lookup.catalog(client);
+            var _ = queries.domainKey(client);
+            var _ = queries.device(client);
+            var _ = queries.catalog(client);
             return true;
         } catch (ApiException e) {
-            problem(
+            addProblem(
                     "Critical client "
                             + client.view().name()
                             + " could not be backed up: "
@@ -364,24 +374,24 @@ final class RehearsalRun {
     }
 
     /** Returns the catalog rows of protected backups, and records a problem for each that is missing here. */
-    private List<CatalogRow> restorable(
+    private List<CatalogRow> restorableRows(
             RehearsalSandbox sandbox, CatalogDatabase production, List<JobRecord> jobs)
             throws IOException, CatalogException, InterruptedException {
         List<CatalogRow> rows = new ArrayList<>();
         for (JobRecord job : jobs) {
-            sandbox.requireGoingOn();
+            sandbox.requireNotStopped();
             UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
             Optional<CatalogPiece> row = sandbox.catalog().get(piece);
             if (row.isEmpty()) {
                 if (!isForgotten(production, piece)) {
-                    problem(
+                    addProblem(
                             "Backup "
                                     + piece
                                     + " is shown as protected, and the catalog here lacks it."
                                     + " See: holdfast catalog rebuild --help");
                 }
             } else if (!sandbox.view().holds(row.get().row().header())) {
-                problem(
+                addProblem(
                         "Backup "
                                 + piece
                                 + " is shown as protected, and the storage here lacks it");
@@ -401,8 +411,8 @@ final class RehearsalRun {
      * Picks each client's default backup, critical clients first, then the newest other backups. Skips any that a since revoked
      * client may have made.
      */
-    private List<CatalogRow> chosen(StateQueries lookup, List<CatalogRow> rows) {
-        BiPredicate<UUID, Long> revoked = lookup.state().revokedSince();
+    private List<CatalogRow> chooseSamples(StateQueries queries, List<CatalogRow> rows) {
+        BiPredicate<UUID, Long> revoked = queries.state().revokedSince();
         List<CatalogRow> newest =
                 rows.stream()
                         .filter(r ->
@@ -422,7 +432,7 @@ final class RehearsalRun {
                 .forEach((client, own) ->
                         query.choose(
                                         own.stream(),
-                                        r -> BackupFactsReader.of(lookup.state(), r.record()))
+                                        r -> BackupFactsReader.of(queries.state(), r.record()))
                                 .backup()
                                 .ifPresent(r -> first.put(client, r)));
         List<CatalogRow> order =
@@ -430,61 +440,62 @@ final class RehearsalRun {
                         first.values().stream()
                                 .sorted(
                                         Comparator.comparing((CatalogRow r) ->
-                                                !lookup.client(r.record().client())
+                                                !queries.client(r.record().client())
                                                         .filter(c -> c.view().critical())
                                                         .isPresent()))
                                 .toList());
         newest.stream().filter(r -> !first.containsValue(r)).forEach(order::add);
-        return order.subList(0, Math.min(pieces, order.size()));
+        return order.subList(0, Math.min(maxSamples, order.size()));
     }
 
     // ---------------------------------------------------------------- samples
 
     private RehearsalView.Sample sample(
-            RehearsalSandbox sandbox, StateQueries lookup, RequestContext context, CatalogRow row)
+            RehearsalSandbox sandbox, StateQueries queries, RequestContext context, CatalogRow row)
             throws IOException, InterruptedException {
         String why = "its client has no stand-in that answers";
-        for (Client holder : holders(lookup, row)) {
+        for (Client holder : keyHolders(queries, row)) {
             try {
-                return restored(sandbox, lookup, context, row, holder);
+                return restoreSample(sandbox, queries, context, row, holder);
             } catch (RemoteException.Refused e) {
                 if (e.code() != ErrorDetail.Code.FULL && e.code() != ErrorDetail.Code.REFUSED) {
-                    return broken(row, holder, String.valueOf(e.getMessage()));
+                    return failedSample(row, holder, String.valueOf(e.getMessage()));
                 }
-                why = AgentReportTruncator.line(e.getMessage());
+                why = AgentReportTruncator.truncateLine(e.getMessage());
             } catch (RemoteException e) {
-                why = AgentReportTruncator.line(e.getMessage());
+                why = AgentReportTruncator.truncateLine(e.getMessage());
             } catch (ApiException e) {
                 why = e.getMessage();
             }
-            sandbox.requireGoingOn();
+            sandbox.requireNotStopped();
         }
-        gap(
+        addGap(
                 "Backup "
                         + row.piece()
                         + " was not restored but checked chunk by chunk, without its key: "
                         + why);
-        return framed(sandbox, row);
+        return verifyFrames(sandbox, row);
     }
 
     /** Returns the clients whose reachable agent can decrypt the backup: at most the backup's own client. */
-    private List<Client> holders(StateQueries lookup, CatalogRow row) {
-        return lookup.clients().stream()
-                .filter(c -> answering.containsKey(c.id()))
+    private List<Client> keyHolders(StateQueries queries, CatalogRow row) {
+        return queries.clients().stream()
+                .filter(c -> sampleAgents.containsKey(c.id()))
                 .filter(c -> c.id().equals(row.record().client()))
                 .toList();
     }
 
-    private RehearsalView.Sample restored(
+    private RehearsalView.Sample restoreSample(
             RehearsalSandbox sandbox,
-            StateQueries lookup,
+            StateQueries queries,
             RequestContext context,
             CatalogRow row,
             Client holder)
             throws RemoteException {
         Identifier dialled =
-                lookup.physical(
-                        JobPlanner.readOf(Identifier.parse(row.record().location()), row.piece()));
+                queries.toPhysical(
+                        JobPlanner.readIdentifier(
+                                Identifier.parse(row.record().location()), row.piece()));
         UUID sample = UUID.randomUUID();
         SampleOrder order =
                 SampleOrder.newBuilder()
@@ -495,7 +506,8 @@ final class RehearsalRun {
                                         JobPlanner.readTicket(
                                                 sample,
                                                 holder,
-                                                JobPlanner.keyOf(lookup, row.record()).domain(),
+                                                JobPlanner.domainKeyOf(queries, row.record())
+                                                        .domain(),
                                                 row.header()),
                                         Epoch.decode(context.getEpoch())))
                         .setInput(
@@ -507,22 +519,22 @@ final class RehearsalRun {
                                         .toString())
                         .setPiece(WireCodec.bytes(row.piece()))
                         .setPieceHeader(WireCodec.bytes(row.header()))
-                        .setTold(JobPlanner.told(row.record()))
+                        .setTold(JobPlanner.reportedSize(row.record()))
                         .build();
-        long atOrder = sinceCommand();
-        Duration share = share();
+        long atOrder = millisSinceFailover();
+        Duration share = sampleTimeout();
         SampleReply reply;
         try {
             reply =
                     agent(
                                     sandbox,
-                                    java.util.Objects.requireNonNull(answering.get(holder.id())),
+                                    java.util.Objects.requireNonNull(sampleAgents.get(holder.id())),
                                     holder.id(),
                                     share)
                             .sample(order);
         } catch (StatusRuntimeException e) {
             if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                answering.remove(holder.id());
+                sampleAgents.remove(holder.id());
                 throw new RemoteException.Unknown(
                         "the agent of client "
                                 + holder.view().name()
@@ -531,27 +543,27 @@ final class RehearsalRun {
                                 + " s, and is not asked again",
                         e);
             }
-            throw AgentReportTruncator.refusal(e);
+            throw AgentReportTruncator.wrapError(e);
         }
-        long took = sinceCommand() - atOrder;
-        if (firstByte == null) {
-            firstByte = atOrder + Math.clamp(reply.getFirstByteMillis(), 0, took);
+        long took = millisSinceFailover() - atOrder;
+        if (firstByteMillis == null) {
+            firstByteMillis = atOrder + Math.clamp(reply.getFirstByteMillis(), 0, took);
         }
-        List<String> wrong = new ArrayList<>(reply.getProblemsList());
+        List<String> errors = new ArrayList<>(reply.getProblemsList());
         List<RehearsalView.Database> databases = new ArrayList<>();
         for (DumpCheck dump : reply.getDumpsList()) {
-            String said = dump.getSource() + ": " + dump.getText();
+            String text = dump.getSource() + ": " + dump.getText();
             if (dump.getResult() == DumpCheck.Result.FAILED) {
-                wrong.add(said);
+                errors.add(text);
             } else if (dump.getResult() != DumpCheck.Result.LOADED
                     && dump.getResult() != DumpCheck.Result.HOST_FITS) {
-                gap(
+                addGap(
                         "A source of client "
                                 + holder.view().name()
                                 + ": "
-                                + AgentReportTruncator.quoted(said));
+                                + AgentReportTruncator.quoted(text));
             }
-            if (databases.size() < Math.max(1, MAX_DATABASES / pieces)) {
+            if (databases.size() < Math.max(1, MAX_DATABASES / maxSamples)) {
                 databases.add(
                         new RehearsalView.Database(
                                 LogSanitizer.of(dump.getSource(), 100), dump.getResult().name()));
@@ -563,20 +575,22 @@ final class RehearsalRun {
                 row.record().dataPiece(),
                 "RESTORED",
                 holder.view().name(),
-                AgentReportTruncator.count(reply.getFiles()),
-                AgentReportTruncator.count(reply.getBytes()),
-                AgentReportTruncator.count(reply.getChunks()),
+                AgentReportTruncator.clampCount(reply.getFiles()),
+                AgentReportTruncator.clampCount(reply.getBytes()),
+                AgentReportTruncator.clampCount(reply.getChunks()),
                 Math.clamp(reply.getMillis(), 0, took),
-                found(row, wrong.stream().map(AgentReportTruncator::quoted).toList()),
+                recordSampleProblems(
+                        row, errors.stream().map(AgentReportTruncator::quoted).toList()),
                 databases);
     }
 
     /** Records a sample's problems, and returns the truncated list for its section of the report. */
-    private List<String> found(CatalogRow row, List<String> wrong) {
-        int most = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, pieces), 1, MAX_SAMPLE_PROBLEMS);
-        List<String> kept = wrong.stream().limit(most).map(AgentReportTruncator::line).toList();
+    private List<String> recordSampleProblems(CatalogRow row, List<String> errors) {
+        int max = Math.clamp(MAX_ALL_PROBLEMS / Math.max(1, maxSamples), 1, MAX_SAMPLE_PROBLEMS);
+        List<String> kept =
+                errors.stream().limit(max).map(AgentReportTruncator::truncateLine).toList();
         kept.forEach(p ->
-                problem(
+                addProblem(
                         "Backup "
                                 + row.piece()
                                 + " of client "
@@ -586,7 +600,7 @@ final class RehearsalRun {
         return kept;
     }
 
-    private RehearsalView.Sample broken(CatalogRow row, Client holder, String message) {
+    private RehearsalView.Sample failedSample(CatalogRow row, Client holder, String message) {
         return new RehearsalView.Sample(
                 row.piece(),
                 row.record().clientName(),
@@ -597,21 +611,21 @@ final class RehearsalRun {
                 0,
                 0,
                 0,
-                found(row, List.of(message)));
+                recordSampleProblems(row, List.of(message)));
     }
 
-    private RehearsalView.Sample framed(RehearsalSandbox sandbox, CatalogRow row)
+    private RehearsalView.Sample verifyFrames(RehearsalSandbox sandbox, CatalogRow row)
             throws IOException, InterruptedException {
         long from = System.nanoTime();
         FrameIntegrityCheck.Result found =
-                FrameIntegrityCheck.of(
-                        sandbox, row.header(), System.nanoTime() + share().toNanos());
+                FrameIntegrityCheck.run(
+                        sandbox, row.header(), System.nanoTime() + sampleTimeout().toNanos());
         if (!found.whole()) {
-            gap(
+            addGap(
                     "Backup "
                             + row.piece()
                             + " is checked in part: its share of "
-                            + LIMIT.toMinutes()
+                            + TIME_LIMIT.toMinutes()
                             + " minutes had passed");
         }
         return new RehearsalView.Sample(
@@ -624,7 +638,7 @@ final class RehearsalRun {
                 found.bytes(),
                 found.frames(),
                 (System.nanoTime() - from) / 1_000_000,
-                found(row, found.problems()));
+                recordSampleProblems(row, found.problems()));
     }
 
     // ---------------------------------------------------------------- the report
@@ -633,7 +647,7 @@ final class RehearsalRun {
     public RehearsalView view(Epoch productionEpoch, boolean untouched) {
         return new RehearsalView(
                 id,
-                node,
+                nodeId,
                 config.site().word(),
                 Moment.of(startMicros),
                 (System.nanoTime() - startNanos) / 1e9,
@@ -646,7 +660,8 @@ final class RehearsalRun {
                 sandboxEpoch == null ? null : sandboxEpoch.toString(),
                 sandboxEpoch == null ? null : sandboxLineage,
                 snapshot,
-                new RehearsalView.Rto(writable, firstCritical, firstByte, allSamples),
+                new RehearsalView.Rto(
+                        writableMillis, firstCriticalMillis, firstByteMillis, allSamplesMillis),
                 steps,
                 clients,
                 samples,

@@ -52,15 +52,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class RehearsalRunner implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RehearsalRunner.class);
-    private static final long END_MILLIS = 10_000;
+    private static final long CLOSE_TIMEOUT_MILLIS = 10_000;
 
     private final NodeConfig config;
     private final RaftHost raft;
     private final RaftSettings settings;
-    private final RaftClusterStateStore log;
+    private final RaftClusterStateStore stateStore;
     private final EpochGuard guard;
-    private final SiteStateMachineDriver site;
-    private final SiteStateMachineConfig machine;
+    private final SiteStateMachineDriver siteDriver;
+    private final SiteStateMachineConfig machineConfig;
     private final Optional<ChunkStore> store;
     private final Optional<CatalogDatabase> catalog;
     private final InstantSource clock;
@@ -68,7 +68,7 @@ public final class RehearsalRunner implements AutoCloseable {
     private final Path folder;
     private final ProxyDetector agentProxy;
     private boolean running;
-    private @Nullable RehearsalSandbox open;
+    private @Nullable RehearsalSandbox currentSandbox;
     private boolean closed;
 
     /** Removes any sandbox left by a crash. The node keeps ownership of the components passed in. */
@@ -76,10 +76,10 @@ public final class RehearsalRunner implements AutoCloseable {
             NodeConfig config,
             RaftHost raft,
             RaftSettings settings,
-            RaftClusterStateStore log,
+            RaftClusterStateStore stateStore,
             EpochGuard guard,
-            SiteStateMachineDriver site,
-            SiteStateMachineConfig machine,
+            SiteStateMachineDriver siteDriver,
+            SiteStateMachineConfig machineConfig,
             Optional<ChunkStore> store,
             Optional<CatalogDatabase> catalog,
             InstantSource clock,
@@ -89,10 +89,10 @@ public final class RehearsalRunner implements AutoCloseable {
         this.config = config;
         this.raft = raft;
         this.settings = settings;
-        this.log = log;
+        this.stateStore = stateStore;
         this.guard = guard;
-        this.site = site;
-        this.machine = machine;
+        this.siteDriver = siteDriver;
+        this.machineConfig = machineConfig;
         this.store = store;
         this.catalog = catalog;
         this.clock = clock;
@@ -103,12 +103,14 @@ public final class RehearsalRunner implements AutoCloseable {
     }
 
     /** Whether this node can hold a sandbox now: passive, with storage and catalog. */
-    public boolean isPossible() {
-        return site.state().role() == SiteRole.STANDBY && store.isPresent() && catalog.isPresent();
+    public boolean canRehearse() {
+        return siteDriver.state().role() == SiteRole.STANDBY
+                && store.isPresent()
+                && catalog.isPresent();
     }
 
     /** Whether a rehearsal is in progress, and may be reading the node's store. */
-    public synchronized boolean isUnderWay() {
+    public synchronized boolean isRunning() {
         return running;
     }
 
@@ -119,10 +121,12 @@ public final class RehearsalRunner implements AutoCloseable {
      * @param resourceWriter writes a resource through the leader
      */
     public RehearsalView run(
-            UUID id, Requests.Rehearsal request, Function<ResourceView, ResourceView> put) {
+            UUID id,
+            Requests.Rehearsal request,
+            Function<ResourceView, ResourceView> resourceWriter) {
         begin();
         try {
-            return store(play(id, request), put);
+            return saveReport(rehearse(id, request), resourceWriter);
         } finally {
             end();
         }
@@ -137,8 +141,8 @@ public final class RehearsalRunner implements AutoCloseable {
         running = true;
     }
 
-    private synchronized void opened(RehearsalSandbox sandbox) {
-        open = sandbox;
+    private synchronized void setSandbox(RehearsalSandbox sandbox) {
+        currentSandbox = sandbox;
         if (closed) {
             sandbox.stop();
         }
@@ -146,17 +150,17 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private synchronized void end() {
         running = false;
-        open = null;
+        currentSandbox = null;
         notifyAll();
     }
 
-    private ApiException refused(String why, String next) {
+    private ApiException refused(String why, String hint) {
         return new ApiException(
                 ApiException.Kind.REFUSED,
                 "Refused a rehearsal at node " + config.node() + ": " + why,
-                next,
+                hint,
                 guard.max().toString(),
-                site.role(),
+                siteDriver.role(),
                 null);
     }
 
@@ -181,18 +185,19 @@ public final class RehearsalRunner implements AutoCloseable {
         }
     }
 
-    private RehearsalView play(UUID id, Requests.Rehearsal request) {
-        if (!isPossible()) {
+    private RehearsalView rehearse(UUID id, Requests.Rehearsal request) {
+        if (!canRehearse()) {
             throw refused(
                     "it is "
-                            + site.role()
+                            + siteDriver.role()
                             + (store.isPresent() && catalog.isPresent()
                                     ? ""
                                     : " and has no storage and catalog"),
                     "Rehearse at a STANDBY node with storage and catalog");
         }
-        if (PoolQueries.nameOf(
-                        log.state(), config.listen().at(config.listen().storage().orElseThrow()))
+        if (PoolQueries.storageAddressOf(
+                        stateStore.state(),
+                        config.listen().at(config.listen().storage().orElseThrow()))
                 .isEmpty()) {
             throw refused(
                     "its storage has left the pool, and a sandbox needs catalog and store on one node",
@@ -204,7 +209,7 @@ public final class RehearsalRunner implements AutoCloseable {
                 new RehearsalRun(
                         id,
                         config.node(),
-                        machine,
+                        machineConfig,
                         request.pieces(),
                         ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
         Map<String, String> before = fingerprint();
@@ -218,7 +223,7 @@ public final class RehearsalRunner implements AutoCloseable {
                                     config.listen().host(),
                                     tls,
                                     raft,
-                                    log.lineage(),
+                                    stateStore.lineage(),
                                     guard.max(),
                                     store.orElseThrow(),
                                     catalog.orElseThrow(),
@@ -226,11 +231,11 @@ public final class RehearsalRunner implements AutoCloseable {
                                     settings,
                                     clock,
                                     random))) {
-                opened(sandbox);
-                run.play(sandbox, catalog.orElseThrow());
-                NodeRecoveryCheck.play(config, sandbox, run);
+                setSandbox(sandbox);
+                run.execute(sandbox, catalog.orElseThrow());
+                NodeRecoveryCheck.check(config, sandbox, run);
             }
-            run.step("sandbox removed", "");
+            run.recordStep("sandbox removed", "");
         } catch (InterruptedException e) {
             throw new ApiException(
                     ApiException.Kind.UNAVAILABLE,
@@ -238,11 +243,11 @@ public final class RehearsalRunner implements AutoCloseable {
                     "Start it again when the node runs");
         } catch (IOException | CatalogException | RuntimeException e) {
             LOG.warn("Rehearsal {} ended early", id, e);
-            run.problem("The rehearsal ended early: " + ErrorText.of(e));
+            run.addProblem("The rehearsal ended early: " + ErrorText.of(e));
         }
         Map<String, String> after = fingerprint();
         if (!after.equals(before)) {
-            run.problem(
+            run.addProblem(
                     "Production changed at this node while it was rehearsed: "
                             + before
                             + " became "
@@ -274,13 +279,14 @@ public final class RehearsalRunner implements AutoCloseable {
         } catch (IOException e) {
             print.put("lineages", "unreadable");
         }
-        print.put("role", site.role());
+        print.put("role", siteDriver.role());
         print.put("epoch", guard.max().toString());
         return print;
     }
 
     /** Saves the report as a resource, or in a local file if that fails. */
-    private RehearsalView store(RehearsalView view, Function<ResourceView, ResourceView> put) {
+    private RehearsalView saveReport(
+            RehearsalView view, Function<ResourceView, ResourceView> resourceWriter) {
         RehearsalResource resource =
                 new RehearsalResource(
                         view.started().iso() + " " + view.node(),
@@ -293,7 +299,8 @@ public final class RehearsalRunner implements AutoCloseable {
             var _ =
                     ScopedValue.where(Caller.CURRENT, new Caller("node", config.node(), null))
                             .call(() ->
-                                    put.apply(ResourceView.of(resource.toResource(view.id()), -1)));
+                                    resourceWriter.apply(
+                                            ResourceView.of(resource.toResource(view.id()), -1)));
             LOG.info("Rehearsal {}: {}", view.id(), view.verdict());
             return view;
         } catch (ApiException e) {
@@ -314,10 +321,10 @@ public final class RehearsalRunner implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        if (open != null) {
-            open.stop();
+        if (currentSandbox != null) {
+            currentSandbox.stop();
         }
-        long end = System.nanoTime() + END_MILLIS * 1_000_000;
+        long end = System.nanoTime() + CLOSE_TIMEOUT_MILLIS * 1_000_000;
         try {
             while (running && System.nanoTime() < end) {
                 wait(100);

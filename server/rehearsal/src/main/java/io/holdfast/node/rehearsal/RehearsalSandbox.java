@@ -60,12 +60,12 @@ final class RehearsalSandbox implements AutoCloseable {
     /** Below the ephemeral port range, so that no outgoing connection takes the chosen port before it is bound. */
     private static final int FIRST_PORT = 20_000;
 
-    private static final int PORTS = 12_000;
-    private static final int TRIES = 200;
+    private static final int PORT_COUNT = 12_000;
+    private static final int MAX_PORT_ATTEMPTS = 200;
 
     private final Path folder;
     private final Production production;
-    private final List<AutoCloseable> parts = new ArrayList<>();
+    private final List<AutoCloseable> closeables = new ArrayList<>();
     private final LogTail tail;
     private final EpochGuard guard;
     private final CatalogDatabase catalog;
@@ -73,7 +73,7 @@ final class RehearsalSandbox implements AutoCloseable {
     private final RaftHost raft;
     private final ChannelCache channels;
     private final int storagePort;
-    private volatile String broken = "";
+    private volatile String raftFailure = "";
     private volatile boolean stopped;
 
     /**
@@ -107,47 +107,50 @@ final class RehearsalSandbox implements AutoCloseable {
         return new RehearsalSandbox(folder, production);
     }
 
-    private RehearsalSandbox(Path folder, Production of) throws IOException {
+    private RehearsalSandbox(Path folder, Production source) throws IOException {
         this.folder = folder;
-        this.production = of;
+        this.production = source;
         try {
             Path tailFile = folder.resolve("tail");
-            LogTailFile.write(tailFile, of.raft().readTail(of.lineage()));
+            LogTailFile.write(tailFile, source.raft().readTail(source.lineage()));
             tail = LogTailFile.read(tailFile);
-            guard = EpochGuard.create(folder.resolve("promise"), of.promise());
-            catalog = own(of.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
-            view = own(new ReadOnlyStoreView(of.store()));
+            guard = EpochGuard.create(folder.resolve("promise"), source.promise());
+            catalog =
+                    own(source.catalog().copyTo(Files.createDirectory(folder.resolve("catalog"))));
+            view = own(new ReadOnlyStoreView(source.store()));
             Path raftFolder = folder.resolve("raft");
             raft =
                     own(
                             RaftHost.start(
-                                    of.node(),
+                                    source.node(),
                                     RaftStorageIncarnation.readOrCreate(
                                             raftFolder, UUID::randomUUID),
                                     raftFolder,
-                                    Endpoint.of(of.host(), freePort(of.host(), of.random())),
-                                    of.tls(),
-                                    of.settings(),
-                                    of.clock(),
-                                    why -> broken = why));
+                                    Endpoint.of(
+                                            source.host(),
+                                            freePort(source.host(), source.random())),
+                                    source.tls(),
+                                    source.settings(),
+                                    source.clock(),
+                                    why -> raftFailure = why));
             StorageService service =
                     own(
                             StorageService.forRehearsal(
                                     view,
                                     guard,
-                                    of.tls(),
-                                    of::devices,
-                                    new SecurityAlarmLog(of.clock())));
+                                    source.tls(),
+                                    source::devices,
+                                    new SecurityAlarmLog(source.clock())));
             GrpcServerHost storage =
                     own(
-                            GrpcServerHost.builder(of.tls())
+                            GrpcServerHost.builder(source.tls())
                                     .listen(
                                             new InetSocketAddress(
-                                                    BindAddressChooser.host(of.host()), 0))
+                                                    BindAddressChooser.host(source.host()), 0))
                                     .service(service, Set.of(PeerIdentity.AGENT))
                                     .start());
             storagePort = storage.port();
-            channels = own(new ChannelCache(of.tls()));
+            channels = own(new ChannelCache(source.tls()));
         } catch (IOException | RuntimeException e) {
             close();
             throw e;
@@ -155,15 +158,15 @@ final class RehearsalSandbox implements AutoCloseable {
     }
 
     private <T extends AutoCloseable> T own(T part) {
-        parts.add(part);
+        closeables.add(part);
         return part;
     }
 
     /** Ratis ends the whole process when it cannot listen, so the port must stay free until then. */
     static int freePort(String host, RandomGenerator random) throws IOException {
         IOException last = new IOException("no port was tried");
-        for (int i = 0; i < TRIES; i++) {
-            int port = FIRST_PORT + random.nextInt(PORTS);
+        for (int i = 0; i < MAX_PORT_ATTEMPTS; i++) {
+            int port = FIRST_PORT + random.nextInt(PORT_COUNT);
             try (ServerSocket probe = new ServerSocket()) {
                 probe.bind(new InetSocketAddress(BindAddressChooser.host(host), port));
                 return port;
@@ -221,7 +224,7 @@ final class RehearsalSandbox implements AutoCloseable {
     }
 
     /** Returns the parts of this sandbox that a failover needs. */
-    SandboxFailover.Environment place() {
+    SandboxFailover.Environment failoverEnvironment() {
         return new SandboxFailover.Environment(
                 node(),
                 folder,
@@ -229,8 +232,8 @@ final class RehearsalSandbox implements AutoCloseable {
                 guard,
                 raft,
                 () -> {
-                    requireGoingOn();
-                    return broken;
+                    requireNotStopped();
+                    return raftFailure;
                 });
     }
 
@@ -249,7 +252,7 @@ final class RehearsalSandbox implements AutoCloseable {
     }
 
     /** @throws InterruptedException after {@link #stop} */
-    void requireGoingOn() throws InterruptedException {
+    void requireNotStopped() throws InterruptedException {
         if (stopped) {
             throw new InterruptedException("the rehearsal was stopped");
         }
@@ -258,14 +261,14 @@ final class RehearsalSandbox implements AutoCloseable {
     /** Closes all components and deletes the folder. */
     @Override
     public void close() {
-        for (AutoCloseable part : parts.reversed()) {
+        for (AutoCloseable part : closeables.reversed()) {
             try {
                 part.close();
             } catch (Exception e) {
                 LOG.warn("Closing a part of a sandbox failed: {}", e.toString());
             }
         }
-        parts.clear();
+        closeables.clear();
         try {
             remove(folder);
         } catch (IOException e) {

@@ -42,7 +42,7 @@ final class SandboxFailover {
 
     private final Environment sandbox;
     private final Site site;
-    private final BiConsumer<String, String> steps;
+    private final BiConsumer<String, String> stepListener;
     private final Deque<SiteEvent> events = new ArrayDeque<>();
     private final UUID lineage = UUID.randomUUID();
     private SiteState state;
@@ -63,7 +63,7 @@ final class SandboxFailover {
          *
          * @throws InterruptedException if the sandbox was stopped
          */
-        String broken() throws InterruptedException;
+        String raftFailure() throws InterruptedException;
     }
 
     /**
@@ -71,10 +71,12 @@ final class SandboxFailover {
      * @param stepListener receives the name and result of each step
      */
     SandboxFailover(
-            Environment sandbox, SiteStateMachineConfig config, BiConsumer<String, String> steps) {
+            Environment sandbox,
+            SiteStateMachineConfig config,
+            BiConsumer<String, String> stepListener) {
         this.sandbox = sandbox;
         this.site = config.site();
-        this.steps = steps;
+        this.stepListener = stepListener;
         this.state =
                 SiteState.booting(
                         new SiteStateMachineConfig(
@@ -103,7 +105,7 @@ final class SandboxFailover {
         events.add(new SiteEvent.Booted(SiteRole.STANDBY, epoch, sandbox.guard().max(), "", now));
         events.add(new SiteEvent.OperatorFailover(false, List.of()));
         while (!events.isEmpty()) {
-            String broken = sandbox.health().broken();
+            String broken = sandbox.health().raftFailure();
             if (!broken.isEmpty()) {
                 throw new IOException("The sandbox's Raft server ended: " + broken);
             }
@@ -138,21 +140,21 @@ final class SandboxFailover {
                 } catch (StaleEpochException e) {
                     throw new IOException("The sandbox obeyed a higher epoch", e);
                 }
-                steps.accept("seal", "promise " + epoch + ", durable in the sandbox");
+                stepListener.accept("seal", "promise " + epoch + ", durable in the sandbox");
                 events.add(new SiteEvent.PromiseDurable(sandbox.node(), epoch));
             }
             case SiteEffect.PersistRole durable ->
                     new SiteRoleFile(durable.role().name(), durable.epoch(), lineage)
                             .write(sandbox.folder().resolve("role.json"));
             case SiteEffect.ReadTails(Epoch epoch, Set<String> members) -> {
-                steps.accept("read tails", sandbox.tail().toString());
+                stepListener.accept("read tails", sandbox.tail().toString());
                 events.add(new SiteEvent.TailsRead(epoch, members));
             }
             case SiteEffect.OpenLineage(Epoch epoch) -> {
                 sandbox.raft()
                         .createLineage(
                                 new RaftGroupSpec(lineage, List.of(sandbox.raft().self(true, 1))));
-                steps.accept("open lineage", lineage.toString());
+                stepListener.accept("open lineage", lineage.toString());
                 events.add(new SiteEvent.LineageOpen(epoch));
             }
             case SiteEffect.CommitEpochChange change -> {
@@ -181,9 +183,10 @@ final class SandboxFailover {
         ClusterState seeded =
                 SiteSwitchSteps.seed(
                         sandbox.raft(), sandbox.tail(), lineage, epoch, kind, REASON, REASON, 0);
-        steps.accept("epoch change", epoch + " committed in the sandbox's lineage");
-        StateCommand.SetSuspended suspended = StateQueries.in(seeded).suspensions(site);
+        stepListener.accept("epoch change", epoch + " committed in the sandbox's lineage");
+        StateCommand.SetSuspended suspended = StateQueries.of(seeded).suspensionCommand(site);
         var _ = RaftHost.await(sandbox.raft().submit(lineage, epoch, suspended, UUID.randomUUID()));
-        steps.accept("rewrite map", Counts.of(suspended.clients().size(), "client") + " suspended");
+        stepListener.accept(
+                "rewrite map", Counts.of(suspended.clients().size(), "client") + " suspended");
     }
 }

@@ -52,7 +52,7 @@ public final class StandaloneSandbox {
                 before.mbr().orElseThrow().nodes(promise.site().peer()).stream()
                         .map(NodeAddress::id)
                         .collect(Collectors.toSet());
-        long patience = SiteStateMachineConfig.ATTEMPT_MILLIS;
+        long timeoutMillis = SiteStateMachineConfig.ATTEMPT_MILLIS;
         try (RaftHost raft =
                 RaftHost.start(
                         node,
@@ -77,9 +77,9 @@ public final class StandaloneSandbox {
                                     node,
                                     Set.of(node),
                                     peers,
-                                    patience,
-                                    patience,
-                                    patience),
+                                    timeoutMillis,
+                                    timeoutMillis,
+                                    timeoutMillis),
                             (_, _) -> {});
             Epoch epoch = site.promote(before.epoch(), clock.millis()).epoch();
             var _ = site.write(new StateCommand.AuditNote("rehearsal", "first write", node));

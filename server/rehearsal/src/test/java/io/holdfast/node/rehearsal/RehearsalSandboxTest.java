@@ -174,7 +174,8 @@ class RehearsalSandboxTest {
         Map<String, Integer> before = bytes();
         long applied = raft.appliedIndex(TestCluster.LOCAL_LINEAGE);
         try (RehearsalSandbox sandbox = open()) {
-            SandboxFailover site = new SandboxFailover(sandbox.place(), CONFIG, (_, _) -> {});
+            SandboxFailover site =
+                    new SandboxFailover(sandbox.failoverEnvironment(), CONFIG, (_, _) -> {});
             ClusterState active = site.promote(TestCluster.FIRST, 1);
             assertThat(active.epoch()).isEqualTo(new Epoch(2, Site.DR));
             assertThat(active.resources()).hasSameSizeAs(cluster.state().resources());
@@ -221,7 +222,7 @@ class RehearsalSandboxTest {
     private RehearsalView played() throws Exception {
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
-            run.play(sandbox, catalog);
+            run.execute(sandbox, catalog);
         }
         return run.view(guard.max(), true);
     }
@@ -304,8 +305,8 @@ class RehearsalSandboxTest {
         seed(cluster);
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
-            run.play(sandbox, catalog);
-            String rows = NodeRecoveryCheck.rows(copy, Site.DR, sandbox, run);
+            run.execute(sandbox, catalog);
+            String rows = NodeRecoveryCheck.checkCatalogRebuild(copy, Site.DR, sandbox, run);
             assertThat(run.view(guard.max(), true).problems()).isEmpty();
             assertThat(rows).contains("1 of 1 rows", "backup " + row.piece() + " of client crit");
         }
@@ -411,7 +412,7 @@ class RehearsalSandboxTest {
         RehearsalRun run = new RehearsalRun(new UUID(7, 7), "d1", CONFIG, 3, 1);
         try (RehearsalSandbox sandbox = open()) {
             sandbox.stop();
-            assertThatThrownBy(() -> run.play(sandbox, catalog))
+            assertThatThrownBy(() -> run.execute(sandbox, catalog))
                     .isInstanceOf(InterruptedException.class);
         }
         assertThat(data.resolve("rehearsal")).doesNotExist();

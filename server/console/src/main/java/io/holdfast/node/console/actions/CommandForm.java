@@ -52,7 +52,7 @@ public record CommandForm(
 
         /** Whether the field is collapsed. A value that a link has prefilled is always visible. */
         public boolean isFolded() {
-            return input.lesser() && value.equals(was);
+            return input.advanced() && value.equals(was);
         }
     }
 
@@ -74,12 +74,12 @@ public record CommandForm(
         String name = values.getOrDefault("0", "");
         try {
             offer.inputs().stream()
-                    .map(FormField::names)
+                    .map(FormField::referencedType)
                     .filter(type -> !type.isEmpty())
                     .distinct()
                     .forEach(type -> known.put(type, names.apply(type)));
-            if (offer.edits()) {
-                EditableResourceType kind = offer.kind().orElseThrow();
+            if (offer.editsResource()) {
+                EditableResourceType kind = offer.resourceType().orElseThrow();
                 resources.apply(kind.type().word()).stream()
                         .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                         .forEach(r -> was.putAll(present(kind, r)));
@@ -96,7 +96,7 @@ public record CommandForm(
                             : values.getOrDefault(input.key(), before);
             List<String> options =
                     new ArrayList<>(
-                            known.getOrDefault(input.names(), input.choices()).stream()
+                            known.getOrDefault(input.referencedType(), input.choices()).stream()
                                     .limit(MOST_TO_SUGGEST)
                                     .toList());
             if (!options.isEmpty() && !value.isEmpty() && !options.contains(value)) {
@@ -105,7 +105,11 @@ public record CommandForm(
             fields.add(new Field(input, value, before, options));
         }
         return new CommandForm(
-                offer, fields, line(offer, values), offer.edits() && name.isEmpty(), unknown);
+                offer,
+                fields,
+                line(offer, values),
+                offer.editsResource() && name.isEmpty(),
+                unknown);
     }
 
     /** Builds the form from the cluster's resources that the user may see. */
@@ -167,10 +171,10 @@ public record CommandForm(
     public static String line(CommandFormSpec offer, Map<String, String> values) {
         Map<String, String> whole = new HashMap<>(values);
         new FilledCommandForm(offer, values)
-                .missing()
+                .missingFields()
                 .forEach(i ->
                         whole.put(i.key(), i.label().toUpperCase(Locale.ROOT).replace(' ', '_')));
-        return new FilledCommandForm(offer, whole).line();
+        return new FilledCommandForm(offer, whole).shellCommand();
     }
 
     /** Returns the comma-separated fields that are sent for the live preview: all except secrets and files. */
@@ -184,14 +188,14 @@ public record CommandForm(
     /** Returns the collapsed or the visible fields, without the name of the edited resource. */
     public List<Field> shown(boolean folded) {
         return fields.stream()
-                .skip(offer.edits() ? 1 : 0)
+                .skip(offer.editsResource() ? 1 : 0)
                 .filter(f -> f.isFolded() == folded)
                 .toList();
     }
 
     /** Returns a title such as {@code Add a client} or {@code Change client db1}. */
     public String title() {
-        return offer.edits() && !choosing
+        return offer.editsResource() && !choosing
                 ? offer.title().replaceFirst(" an? ", " ") + " " + fields.getFirst().value()
                 : offer.title();
     }

@@ -84,7 +84,7 @@ public record CommandPage(
         return CommandForm.changed(
                 offer,
                 key ->
-                        key.equals(FormField.ROLES)
+                        key.equals(FormField.ROLES_KEY)
                                 ? RolesField.of(visit.fields(key)).text()
                                 : visit.field(key));
     }
@@ -180,7 +180,7 @@ public record CommandPage(
                     "Ask for less, or run it in a shell: " + run.line());
         }
         String text = notes ? run.notes() : run.result();
-        String words = run.offer().words();
+        String words = run.offer().commandName();
         String name =
                 words.equals("export") && text.startsWith("#")
                         ? "cluster.yaml"

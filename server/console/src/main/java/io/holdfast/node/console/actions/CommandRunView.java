@@ -32,7 +32,7 @@ public record CommandRunView(
         boolean shortened = text.length() > MOST_CHARS;
         // A command that lists file names must not be able to offer a line to paste into a root
         // shell.
-        boolean invites = run.offer().words().matches("apply|.* (add|enrol)");
+        boolean invites = run.offer().commandName().matches("apply|.* (add|enrol)");
         return new CommandRunView(
                 run, state, parts(shortened ? ends(text) : text, invites), shortened);
     }

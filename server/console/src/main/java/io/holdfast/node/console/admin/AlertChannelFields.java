@@ -143,7 +143,7 @@ final class AlertChannelFields {
 
     /** The form of {@code alert add} or {@code alert set}, with the fields of one channel. */
     static CommandForm narrow(CommandForm whole, Via via) {
-        boolean edits = whole.offer().edits();
+        boolean edits = whole.offer().editsResource();
         List<CommandForm.Field> fields =
                 Stream.of(List.of(NAME), own(via), COMMON)
                         .flatMap(List::stream)
@@ -201,7 +201,7 @@ final class AlertChannelFields {
                         as.use() == Use.REQUIRED && !kept,
                         as.use() == Use.FOLDED,
                         as.choices(),
-                        input.names()),
+                        input.referencedType()),
                 field.value(),
                 field.was(),
                 as.choices().isEmpty() ? field.options() : as.choices());

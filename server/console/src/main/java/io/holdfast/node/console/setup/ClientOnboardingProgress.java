@@ -175,7 +175,7 @@ public record ClientOnboardingProgress(
         return runs.stream()
                 .filter(run ->
                         run.state() == CommandRun.State.DONE
-                                && run.offer().words().matches("client (add|enrol)")
+                                && run.offer().commandName().matches("client (add|enrol)")
                                 && name.equals(run.values().get("0")))
                 .findFirst()
                 .filter(run -> run.result().startsWith("{"))

@@ -156,7 +156,7 @@ class CommandPageControllerTest {
             String path = CommandRunner.path(command);
             assertThat(get(ADMIN, path + "?0=%22%3E%3Cimg%3E").body())
                     .as(path)
-                    .contains("holdfast " + command.words())
+                    .contains("holdfast " + command.commandName())
                     .doesNotContain("<img");
             assertThat(listed.contains('"' + path + '"'))
                     .as(path)

@@ -117,7 +117,7 @@ class SetupTest {
                                     List.of());
                         });
         assertThat(draft.button()).isEqualTo("Save, and let 14 backups expire…");
-        assertThat(draft.command().line())
+        assertThat(draft.command().shellCommand())
                 .isEqualTo("holdfast policy set gold --retention 'last 3'");
     }
 
