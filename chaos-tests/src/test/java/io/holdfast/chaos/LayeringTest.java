@@ -51,9 +51,9 @@ class LayeringTest {
                     "alerts",
                     "recovery",
                     "merge",
-                    "audit",
                     "service",
                     "access",
+                    "audit",
                     "server");
 
     /** The packages in the agent's jar. */

@@ -11,11 +11,10 @@ import java.util.function.Supplier;
 
 /**
  * Authorizes API calls; the only place where user permissions are checked. Administrators always pass, as do nodes, whose calls the
- * REST server restricts. {@link OwnerAccessRules} apply to data owners, and {@link AccessRules} to everyone else. A call without a
+ * REST server restricts. {@link OwnerAccessRules} apply to data owners, and {@link CallPolicies} to everyone else. A call without a
  * {@link Caller} is refused. Thread-safe.
  */
 public final class Authorizer {
-    private static final AccessRules RULES = new AccessRules();
 
     private Authorizer() {}
 
@@ -36,14 +35,14 @@ public final class Authorizer {
                 return new OwnerAccessRules(caller, clusterState.get(), node, clock.instant())
                         .invoke(call);
             }
-            return RULES.invoke(
-                    call,
+            var scope =
                     new ClientScope(
                             caller,
                             Permission.ADMINISTER,
                             clusterState.get(),
                             node,
-                            clock.instant()));
+                            clock.instant());
+            return CallPolicies.of(call.name()).access().invoke(scope, call);
         });
     }
 }

@@ -1,7 +1,4 @@
-/**
- * Authorization and two-person approval. Start at {@link io.holdfast.node.access.Authorizer}, which checks every call. A new call
- * is restricted to administrators unless it has an entry in {@code AccessRules}.
- */
+/** Routing, authorization and two-person approval of API calls. Start at {@code CallPolicies}, which has a row for every call. */
 @NullMarked
 package io.holdfast.node.access;
 

@@ -1,6 +1,9 @@
 package io.holdfast.node.audit;
 
+import static io.holdfast.node.access.CallPolicy.splitCamelCase;
+
 import io.holdfast.common.LogSanitizer;
+import io.holdfast.node.access.CallPolicies;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
@@ -20,7 +23,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.Letters;
 import io.holdfast.standard.Resource;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
@@ -45,34 +47,6 @@ import org.jspecify.annotations.Nullable;
  * within backups are secret. Pure.
  */
 final class AuditDescriptions {
-    /** Audit actions that cannot be derived from the method name. */
-    private static final Map<String, String> ACTIONS_BY_METHOD =
-            Map.ofEntries(
-                    Map.entry("failover", "fail over"),
-                    Map.entry("switchover", "switch over"),
-                    Map.entry("autoFailover", "set automatic failover"),
-                    Map.entry("ackPolicy", "set ack policy"),
-                    Map.entry("ls", "list files"),
-                    Map.entry("changes", "compare backups"),
-                    Map.entry("startDownload", "download"),
-                    Map.entry("sealedPiece", "open piece"),
-                    Map.entry("frames", "read frames"),
-                    Map.entry("auditPart", "export audit log"),
-                    Map.entry("putAccount", "set account"),
-                    Map.entry("judge", "judge restore test"),
-                    Map.entry("acknowledge", "answer hand-over"),
-                    Map.entry("changeSettings", "change own settings"),
-                    Map.entry("deleteAccount", "remove account"),
-                    Map.entry("collect", "collect garbage"),
-                    Map.entry("confirmClock", "confirm clock"),
-                    Map.entry("verify", "verify stores"),
-                    Map.entry("expire", "expire pieces"),
-                    Map.entry("hold", "add hold"),
-                    Map.entry("mark", "mark backup"),
-                    Map.entry("confirm", "confirm machine"),
-                    Map.entry("release", "release hold"),
-                    Map.entry("revoke", "revoke certificates"),
-                    Map.entry("change", "change resources"));
 
     /** The first of these fields present in a request becomes the event's subject. */
     private static final List<String> SUBJECT_FIELDS =
@@ -135,12 +109,7 @@ final class AuditDescriptions {
 
     /** Describes a call by its name only. */
     static Deed nameOnly(String actor, String method) {
-        return new Deed(
-                actor,
-                ACTIONS_BY_METHOD.getOrDefault(method, splitCamelCase(method)),
-                "",
-                Deed.Result.DONE,
-                "");
+        return new Deed(actor, CallPolicies.of(method).action(), "", Deed.Result.DONE, "");
     }
 
     /** Combines the events of one call into a single event. */
@@ -345,10 +314,6 @@ final class AuditDescriptions {
             fields.put("id", request); // a path parameter
         }
         return fields;
-    }
-
-    private static String splitCamelCase(String camelCase) {
-        return camelCase.replaceAll("([A-Z])", " $1").transform(Letters::lower);
     }
 
     private static Deed describeDelete(String actor, UUID id, ClusterState state) {

@@ -1,5 +1,7 @@
 package io.holdfast.node.audit;
 
+import io.holdfast.node.access.CallPolicies;
+import io.holdfast.node.access.CallPolicy.Audit;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Caller;
@@ -19,22 +21,6 @@ import java.util.function.Supplier;
  * node does so only if it gets no response. So each call is logged once, and forwarding cannot hide it. Thread-safe.
  */
 public final class AuditInterceptor {
-    /**
-     * Non-GET calls that are treated as reads: a package takes effect only when a statement names it, and an import is audited
-     * at its start.
-     */
-    private static final Set<String> READ_LIKE_CALLS =
-            Set.of("forecast", "uploadPackage", "reportImport");
-
-    /** Reads that are audited when refused for lack of permission. */
-    private static final Set<String> SENSITIVE_READS =
-            Set.of("ls", "changes", "frames", "auditPart");
-
-    /** The read that gives a backup's key to whoever has the passphrase. It is audited like a restore. */
-    private static final String OPEN_BACKUP_CALL = "sealedPiece";
-
-    /** Calls that fan out to every node. Only the node that received the original call audits them. */
-    private static final Set<String> FAN_OUT_CALLS = Set.of("testAlert", "renewCertificates");
 
     private static final int MAX_TRACKED_POLLS = 100;
 
@@ -62,11 +48,10 @@ public final class AuditInterceptor {
         Caller caller = Caller.current().orElse(null);
         if (caller == null
                 || caller.isNode()
-                || (caller.forwardedBy() != null && FAN_OUT_CALLS.contains(call.name()))) {
+                || (caller.forwardedBy() != null && auditOf(call) == Audit.AT_FIRST_NODE)) {
             return call.on(delegate);
         }
-        if ((call.route().startsWith("GET ") && !call.name().equals(OPEN_BACKUP_CALL))
-                || READ_LIKE_CALLS.contains(call.name())) {
+        if (auditOf(call) == Audit.NEVER || auditOf(call) == Audit.IF_FORBIDDEN) {
             return invokeRead(call, caller);
         }
         if (!(call.argument() instanceof Requests.Verify verify)) {
@@ -85,7 +70,7 @@ public final class AuditInterceptor {
         try {
             return call.on(delegate);
         } catch (ApiException e) {
-            if (e.isForbidden() && SENSITIVE_READS.contains(call.name())) {
+            if (e.isForbidden() && auditOf(call) == Audit.IF_FORBIDDEN) {
                 spool.note(
                         AuditDescriptions.withFailure(
                                 AuditDescriptions.nameOnly(caller.id(), call.name()), e),
@@ -119,7 +104,7 @@ public final class AuditInterceptor {
         } finally {
             spool.end(
                     draft,
-                    sentOn.wasAnswered() && !FAN_OUT_CALLS.contains(call.name())
+                    sentOn.wasAnswered() && auditOf(call) != Audit.AT_FIRST_NODE
                             ? List.of()
                             : outcome);
             if (!urgent) {
@@ -143,5 +128,9 @@ public final class AuditInterceptor {
         return from == null || !Origin.current().equals(Origin.NONE)
                 ? Origin.current()
                 : new Origin(from, "");
+    }
+
+    private static Audit auditOf(Apis.Call call) {
+        return CallPolicies.of(call.name()).audit();
     }
 }

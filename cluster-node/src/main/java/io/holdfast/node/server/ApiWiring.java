@@ -3,6 +3,7 @@ package io.holdfast.node.server;
 import io.holdfast.node.access.ApprovalClusterAccess;
 import io.holdfast.node.access.ApprovalGate;
 import io.holdfast.node.access.Authorizer;
+import io.holdfast.node.access.CallPolicies;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.audit.AuditInterceptor;
@@ -14,16 +15,32 @@ import io.holdfast.node.rest.JoinServer;
 import io.holdfast.node.rest.PortalSessionResolver;
 import io.holdfast.node.rest.RestServer;
 import io.holdfast.node.service.AccountService;
+import io.holdfast.node.service.BackupMarkService;
+import io.holdfast.node.service.BrowseService;
+import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.service.CertificateService;
+import io.holdfast.node.service.ConfirmationService;
 import io.holdfast.node.service.DrStatusService;
+import io.holdfast.node.service.ForwardedSwitchovers;
 import io.holdfast.node.service.GroupRestoreService;
+import io.holdfast.node.service.ImportService;
 import io.holdfast.node.service.JobSearch;
+import io.holdfast.node.service.JobService;
 import io.holdfast.node.service.JoinAdmissionService;
-import io.holdfast.node.service.NodeApiService;
-import io.holdfast.node.service.PieceListService;
+import io.holdfast.node.service.LeaderRouter;
+import io.holdfast.node.service.LifetimeService;
+import io.holdfast.node.service.MonitoringService;
+import io.holdfast.node.service.PieceService;
+import io.holdfast.node.service.ResourceService;
+import io.holdfast.node.service.SiteService;
+import io.holdfast.node.service.StatusService;
+import io.holdfast.node.service.StorageAdminService;
+import io.holdfast.node.service.StoreVerifyService;
 import io.holdfast.node.signin.PortalSignInService;
 import io.holdfast.node.signin.SessionManager;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.stores.StorageFailoverManager;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -39,6 +56,7 @@ final class ApiWiring {
             NodeParts parts,
             CoreWiring core,
             JobWiring jobs,
+            SiteWiring site,
             ServiceWiring services,
             NodeParts.Late<NodeApi> wholeApi)
             throws IOException {
@@ -46,17 +64,52 @@ final class ApiWiring {
         RaftClusterStateStore stateStore = core.stateStore;
         InstantSource clock = core.clock;
         SiteStateMachineDriver controller = core.authority.driver().get();
-        NodeApiService api = services.api;
-        List<Object> apis = new ArrayList<>(List.of(api));
-        apis.add(
-                new PieceListService(
-                        api.router(),
+        LeaderRouter router = services.router;
+        PieceService pieces = services.pieces;
+        JobService jobService = services.jobService;
+        StatusService status = services.status;
+        CertificateManager certificates = services.certificates;
+        // A service that calls another one goes through the routing, too.
+        NodeApi api = Apis.answering(call -> call.on(wholeApi.get()));
+        var resources =
+                new ResourceService(
                         stateStore,
-                        core.rpcClients,
-                        jobs.protectionRecorder,
-                        services.status));
+                        router,
+                        site.gc,
+                        pieces::isNeededByBackups,
+                        certificates::isSigned,
+                        clock,
+                        client ->
+                                jobs.wal.withWalStatus(
+                                        jobs.dialInListener.withConnectionStatus(client)));
+        List<Object> apis = new ArrayList<>(List.of(resources, pieces, services.jobApi));
+        apis.add(new MonitoringService(router, status, services.metrics, services.alerts));
+        apis.add(
+                new SiteService(
+                        config.node(),
+                        router,
+                        api,
+                        stateStore,
+                        controller,
+                        services.survivors,
+                        status,
+                        services.rehearsals,
+                        site.topology,
+                        resources,
+                        jobService,
+                        new ForwardedSwitchovers()));
+        var marks = new BackupMarkService(stateStore, pieces);
+        var confirmations = new ConfirmationService(stateStore, clock);
+        apis.add(new LifetimeService(router, site.gc, jobService, marks, confirmations));
+        var failovers = new StorageFailoverManager(stateStore, core.rpcClients);
+        var verifications = new StoreVerifyService(stateStore, core.rpcClients);
+        apis.add(new StorageAdminService(router, failovers, verifications, pieces));
+        apis.add(
+                new CertificateService(
+                        config.node(), router, certificates, status, jobService::newId));
         apis.add(
                 new DrStatusService(
+                        router,
                         stateStore,
                         core.peerMonitor,
                         controller,
@@ -64,16 +117,18 @@ final class ApiWiring {
                         core.mbrFile::current,
                         clock));
         apis.add(services.fileSearch);
-        apis.addAll(api.subApis());
-        apis.add(new GroupRestoreService(api.router(), stateStore, core.rpcClients, clock));
+        apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
+        apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));
+        apis.add(new GroupRestoreService(router, stateStore, core.rpcClients, clock));
         AccountService accounts =
-                new AccountService(api.router(), stateStore, core.tls, config.identity(), clock);
+                new AccountService(router, stateStore, core.tls, config.identity(), clock);
         apis.add(accounts);
         OwnerWiring owners =
                 parts.own(
                         new OwnerWiring(
                                 config,
                                 core.tls,
+                                router,
                                 api,
                                 stateStore,
                                 core.rpcClients,
@@ -99,8 +154,8 @@ final class ApiWiring {
                         jobs.protectionRecorder,
                         clock));
         apis.add(jobs.methodPush);
-        ApprovalClusterAccess clusterAccess = ApprovalClusterAccess.of(stateStore, api.router());
-        NodeApi whole = Apis.of(apis.toArray());
+        ApprovalClusterAccess clusterAccess = ApprovalClusterAccess.of(stateStore, router);
+        NodeApi whole = CallPolicies.routed(Apis.of(apis.toArray()), router);
         wholeApi.bind(whole);
         ApprovalGate approvals =
                 new ApprovalGate(
@@ -146,6 +201,7 @@ final class ApiWiring {
                                     JoinAdmissionService.of(
                                             config,
                                             core.tls,
+                                            router,
                                             api,
                                             jobs.dialInListener::isConnected,
                                             core.alarms,

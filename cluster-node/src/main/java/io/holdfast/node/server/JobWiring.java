@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.jobs.DrProtectionRecorder;
@@ -9,7 +10,7 @@ import io.holdfast.node.jobs.JobScheduler;
 import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.service.AgentCredentialUpdater;
 import io.holdfast.node.service.DialInListener;
-import io.holdfast.node.service.NodeApiService;
+import io.holdfast.node.service.JobApiService;
 import io.holdfast.node.service.WalShipping;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.Timing;
@@ -32,7 +33,12 @@ final class JobWiring {
     final WalShipping wal;
 
     /** {@link ServiceWiring} owns {@link #methodPush} and {@link #dialInListener}, which close before the site state machine. */
-    JobWiring(NodeParts parts, CoreWiring core, StorageWiring storage, Supplier<NodeApiService> api)
+    JobWiring(
+            NodeParts parts,
+            CoreWiring core,
+            StorageWiring storage,
+            Supplier<JobApiService> jobApi,
+            Supplier<NodeApi> api)
             throws IOException {
         NodeConfig config = core.config;
         RaftClusterStateStore stateStore = core.stateStore;
@@ -80,7 +86,7 @@ final class JobWiring {
                 new JobScheduler(
                         stateStore::state,
                         clock,
-                        backup -> api.get().startScheduled(backup),
+                        backup -> jobApi.get().startScheduled(backup),
                         rehearsal -> api.get().rehearse(rehearsal),
                         runner::isAgentActive,
                         runner::isReading,

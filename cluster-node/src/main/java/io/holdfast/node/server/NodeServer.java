@@ -50,7 +50,8 @@ public final class NodeServer implements AutoCloseable {
         BooleanSupplier rehearsing =
                 () -> lateServices.ifBound().filter(s -> s.rehearsals.isRunning()).isPresent();
         StorageWiring storage = new StorageWiring(parts, core, rehearsing, onFatal);
-        JobWiring jobs = new JobWiring(parts, core, storage, () -> lateServices.get().api);
+        JobWiring jobs =
+                new JobWiring(parts, core, storage, () -> lateServices.get().jobApi, wholeApi);
         SiteWiring site = new SiteWiring(parts, core, jobs, lateServices);
         ServiceWiring services = new ServiceWiring(parts, core, storage, jobs, site, wholeApi);
         lateServices.bind(services);
@@ -63,7 +64,7 @@ public final class NodeServer implements AutoCloseable {
         services.certificates.start(core.backoff);
         services.survivors.start();
         parts.own(services.auditSync).start(core.backoff);
-        ApiWiring.start(parts, core, jobs, services, wholeApi);
+        ApiWiring.start(parts, core, jobs, site, services, wholeApi);
         parts.own(services.rehearsals);
         parts.requireBound();
     }

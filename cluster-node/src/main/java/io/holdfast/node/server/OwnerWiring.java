@@ -1,11 +1,12 @@
 package io.holdfast.node.server;
 
 import io.holdfast.node.alerts.OwnerMessageSender;
+import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.history.PortalJobFeed;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.SealingKey;
-import io.holdfast.node.service.NodeApiService;
+import io.holdfast.node.service.LeaderRouter;
 import io.holdfast.node.service.OwnerNotifier;
 import io.holdfast.node.service.OwnerService;
 import io.holdfast.node.site.SiteStateMachineDriver;
@@ -40,7 +41,8 @@ final class OwnerWiring implements AutoCloseable {
     OwnerWiring(
             NodeConfig config,
             TlsMaterial tls,
-            NodeApiService node,
+            LeaderRouter router,
+            PieceApi pieces,
             RaftClusterStateStore stateStore,
             NodeRpcClients rpcClients,
             SiteStateMachineDriver controller,
@@ -51,7 +53,7 @@ final class OwnerWiring implements AutoCloseable {
                 config.site() == Site.WITNESS
                         ? SealingKey.random(new SecureRandom())
                         : SealingKey.of(ClusterFolderLayout.readClusterKey(config.identity()));
-        this.api = new OwnerService(node.router(), stateStore, node, tls, seal, clock);
+        this.api = new OwnerService(router, stateStore, pieces, tls, seal, clock);
         this.feed =
                 new PortalJobFeed(
                         stateStore::state,

@@ -20,10 +20,13 @@ import io.holdfast.node.service.CertificateManager;
 import io.holdfast.node.service.FileSearchService;
 import io.holdfast.node.service.HealthCollector;
 import io.holdfast.node.service.HealthSource;
-import io.holdfast.node.service.NodeApiService;
+import io.holdfast.node.service.JobApiService;
+import io.holdfast.node.service.JobService;
+import io.holdfast.node.service.LeaderRouter;
 import io.holdfast.node.service.NodeMetrics;
 import io.holdfast.node.service.OwnerHealthCollector;
 import io.holdfast.node.service.PendingDomainMoves;
+import io.holdfast.node.service.PieceService;
 import io.holdfast.node.service.SearchIndexScheduler;
 import io.holdfast.node.service.StatusService;
 import io.holdfast.node.service.WriteAckLogAdapter;
@@ -41,7 +44,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Wires the services that build on the site state machine: health, status, audit, the core API and the leader's tasks. */
+/** Wires the services that build on the site state machine: health, status, audit, routing and the leader's tasks. */
 final class ServiceWiring {
     final WriteAckWaiter ackWaiter;
     final AuditSpool audit;
@@ -55,7 +58,11 @@ final class ServiceWiring {
     final StatusService status;
     final RehearsalRunner rehearsals;
     final SurvivorMonitor survivors;
-    final NodeApiService api;
+    final NodeMetrics metrics;
+    final LeaderRouter router;
+    final PieceService pieces;
+    final JobService jobService;
+    final JobApiService jobApi;
     final FileSearchService fileSearch;
     final List<LeaderTask> leaderTasks;
 
@@ -145,7 +152,7 @@ final class ServiceWiring {
                         health,
                         core.alarms,
                         clock);
-        NodeMetrics metrics =
+        metrics =
                 new NodeMetrics(
                         config.node(),
                         core.site,
@@ -198,31 +205,24 @@ final class ServiceWiring {
                 parts.own(
                         new SurvivorMonitor(
                                 core.site, stateStore, core.rpcClients, controller::isServing));
-        api =
-                new NodeApiService(
-                        config.node(),
+        router =
+                new LeaderRouter(
+                        config.node(), stateStore, controller, ackWaiter, core.restClients);
+        pieces =
+                new PieceService(router::queries, core.rpcClients, jobs.protectionRecorder, status);
+        jobService =
+                new JobService(
+                        router::queries,
                         stateStore,
-                        controller,
-                        survivors,
                         jobs.runner,
                         jobs.progressTracker,
                         jobs.protectionRecorder,
-                        core.rpcClients,
-                        status,
                         ackWaiter,
-                        metrics,
-                        rehearsals,
-                        site.gc,
-                        site.topology,
-                        alerts,
-                        certificates,
-                        core.restClients,
+                        pieces,
                         clock,
-                        new SecureRandom(),
-                        client ->
-                                jobs.wal.withWalStatus(
-                                        jobs.dialInListener.withConnectionStatus(client)));
-        fileSearch = new FileSearchService(api.router(), stateStore, core.rpcClients);
+                        new SecureRandom());
+        jobApi = new JobApiService(config.node(), router, jobService, jobs.progressTracker, status);
+        fileSearch = new FileSearchService(stateStore, core.rpcClients);
 
         StoreGcClients stores =
                 new StoreGcClients(config.node(), stateStore, core.rpcClients, clock);
@@ -243,7 +243,7 @@ final class ServiceWiring {
                         audit,
                         clock);
         Supplier<Runnable> walRounds =
-                () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, api::startScheduled);
+                () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, jobApi::startScheduled);
         Supplier<Runnable> history =
                 () ->
                         new HistoryWriter(
@@ -255,7 +255,7 @@ final class ServiceWiring {
         Runnable indexing =
                 new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
         BackupResumer resumer =
-                new BackupResumer(stateStore, jobs.runner, api::requireProtectionPossible);
+                new BackupResumer(stateStore, jobs.runner, jobService::requireProtectionPossible);
         Runnable successors =
                 () -> {
                     if (site.leaderTasks.isReady()) { // only then are the epoch's suspensions known

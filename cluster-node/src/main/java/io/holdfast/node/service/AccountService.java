@@ -118,24 +118,22 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public void spend(UUID account, UsedTokenMarks marks) {
-        var _ = useUp(new UsedUp(account, marks.print()));
+        UsedUp used = new UsedUp(account, marks.print());
+        var _ = router.write(leader -> leader.useUp(used), () -> useUp(used));
     }
 
     @Override
     public Accounts accounts(@Nullable String name) {
-        return router.read(
-                leader -> leader.accounts(name),
-                () ->
-                        new Accounts(
-                                (name == null ? everybody().stream() : account(name).stream())
-                                        .map(this::view)
-                                        .toList(),
-                                clusterPublicKey));
+        return new Accounts(
+                (name == null ? everybody().stream() : account(name).stream())
+                        .map(this::view)
+                        .toList(),
+                clusterPublicKey);
     }
 
     @Override
     public Saved<AccountView> putAccount(AccountChange change) {
-        return router.saveBypassingPolicy(leader -> leader.putAccount(change), () -> put(change));
+        return router.saveBypassingPolicy(() -> put(change));
     }
 
     private synchronized AccountView put(AccountChange change) {
@@ -186,8 +184,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Saved<AccountView> changeOwnAccount(AccountChange change) {
-        return router.saveBypassingPolicy(
-                leader -> leader.changeOwnAccount(change), () -> changeOwn(change));
+        return router.saveBypassingPolicy(() -> changeOwn(change));
     }
 
     private synchronized AccountView changeOwn(AccountChange change) {
@@ -209,7 +206,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Saved<AccountView> deleteAccount(UUID id) {
-        return router.saveBypassingPolicy(leader -> leader.deleteAccount(id), () -> delete(id));
+        return router.saveBypassingPolicy(() -> delete(id));
     }
 
     private synchronized AccountView delete(UUID id) {
@@ -220,7 +217,7 @@ public final class AccountService implements PeopleApi, AccountStore {
 
     @Override
     public Saved<UUID> useUp(UsedUp used) {
-        return router.saveBypassingPolicy(leader -> leader.useUp(used), () -> markUsed(used));
+        return router.saveBypassingPolicy(() -> markUsed(used));
     }
 
     private synchronized UUID markUsed(UsedUp used) {

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Writes an operator's mark on a backup, on the leader. Thread-safe. */
-record BackupMarkService(RaftClusterStateStore stateStore, PieceService pieces) {
+public record BackupMarkService(RaftClusterStateStore stateStore, PieceService pieces) {
     Marking mark(Marking request) {
         BackupMark mark =
                 BackupMark.ofWord(Letters.lower(request.mark()))

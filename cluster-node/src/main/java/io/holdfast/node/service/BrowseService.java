@@ -40,7 +40,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Has a client's agent compare its backups, or decrypt a part of one for a download. Thread-safe; blocks. */
-final class BrowseService implements BrowseApi {
+public final class BrowseService implements BrowseApi {
     private static final Duration COMPARE_DEADLINE = Duration.ofMinutes(4);
     private static final List<String> CHANGE_KINDS =
             List.of("added", "removed", "changed", "metadata", "damaged");
@@ -52,7 +52,7 @@ final class BrowseService implements BrowseApi {
     private final PieceService pieces;
     private final OpenDownloads downloads = new OpenDownloads();
 
-    BrowseService(
+    public BrowseService(
             Supplier<StateQueries> state,
             LeaderRouter router,
             NodeRpcClients rpcClients,
@@ -65,10 +65,6 @@ final class BrowseService implements BrowseApi {
 
     @Override
     public ChangeList changes(Comparison request) {
-        return router.read(leader -> leader.changes(request), () -> compare(request));
-    }
-
-    private ChangeList compare(Comparison request) {
         StateQueries queries = state.get();
         CatalogRow newer = pieces.catalogRow(queries, request.piece());
         CatalogRow older = pieces.catalogRow(queries, request.since());
@@ -165,10 +161,6 @@ final class BrowseService implements BrowseApi {
 
     @Override
     public Download startDownload(DownloadRequest request) {
-        return router.write(leader -> leader.startDownload(request), () -> openDownload(request));
-    }
-
-    private Download openDownload(DownloadRequest request) {
         Caller caller = Caller.current().orElseThrow();
         if (!(caller.signed() instanceof SignedRequest signed)) {
             throw new ApiException(
@@ -240,9 +232,7 @@ final class BrowseService implements BrowseApi {
     @Override
     public Block readDownload(BlockRequest request) {
         try {
-            return router.read(
-                    leader -> leader.readDownload(request),
-                    () -> downloads.read(request, Caller.current().orElseThrow()));
+            return downloads.read(request, Caller.current().orElseThrow());
         } catch (StatusRuntimeException e) {
             throw failure("The agent broke the download off", e);
         }

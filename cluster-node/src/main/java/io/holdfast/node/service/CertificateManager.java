@@ -395,7 +395,7 @@ public final class CertificateManager implements AutoCloseable {
     }
 
     /** Whether the cluster's member CA has signed a domain key. */
-    boolean isSigned(DomainKeyResource key) {
+    public boolean isSigned(DomainKeyResource key) {
         return KeyringSlots.isSigned(key, tls.root(), revocations);
     }
 

@@ -14,7 +14,7 @@ import java.time.InstantSource;
 import java.util.List;
 
 /** Records an operator's confirmation that a machine is in service. Runs on the leader. Thread-safe. */
-record ConfirmationService(ClusterStateStore store, InstantSource clock) {
+public record ConfirmationService(ClusterStateStore store, InstantSource clock) {
     Confirmation confirm(Confirmation request) {
         ClusterState state = store.state();
         StateQueries.Client client = StateQueries.of(state).client(request.client());

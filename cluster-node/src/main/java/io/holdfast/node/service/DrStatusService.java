@@ -1,6 +1,5 @@
 package io.holdfast.node.service;
 
-import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.DisasterApi;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.OutlookView;
@@ -29,6 +28,7 @@ public final class DrStatusService implements DisasterApi {
     private final String nodeId;
     private final Site site;
     private final RaftClusterStateStore stateStore;
+    private final LeaderRouter router;
     private final PeerMonitor peerMonitor;
     private final SiteStateMachineDriver controller;
     private final SurvivorMonitor survivors;
@@ -36,6 +36,7 @@ public final class DrStatusService implements DisasterApi {
     private final InstantSource clock;
 
     public DrStatusService(
+            LeaderRouter router,
             RaftClusterStateStore stateStore,
             PeerMonitor peerMonitor,
             SiteStateMachineDriver controller,
@@ -49,6 +50,7 @@ public final class DrStatusService implements DisasterApi {
         this.controller = controller;
         this.survivors = survivors;
         this.mbr = mbr;
+        this.router = router;
         this.clock = clock;
     }
 
@@ -120,15 +122,8 @@ public final class DrStatusService implements DisasterApi {
 
     @Override
     public OutlookView outlook() {
-        ClusterState state = stateStore.state();
-        if (!state.isSeeded()) {
-            throw new ApiException(
-                    ApiException.Kind.UNAVAILABLE,
-                    "Node " + nodeId + " has not received the cluster state yet",
-                    "Ask another node, or try again; see: holdfast status");
-        }
         return SiteSwitchViews.of(
-                survivors.withExpectedSurvivors(StateQueries.of(state)),
+                survivors.withExpectedSurvivors(router.queries()),
                 controller.epoch().site().peer());
     }
 }

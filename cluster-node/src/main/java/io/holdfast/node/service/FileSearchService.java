@@ -72,13 +72,10 @@ public final class FileSearchService implements FindApi {
     /** Limits concurrent agent calls across all searches. */
     private final Semaphore callPermits = new Semaphore(32, true);
 
-    private final LeaderRouter router;
     private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
 
-    public FileSearchService(
-            LeaderRouter router, RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-        this.router = router;
+    public FileSearchService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
     }
@@ -86,7 +83,7 @@ public final class FileSearchService implements FindApi {
     @Override
     public FoundView find(Search search) {
         SearchResultMerger results = new SearchResultMerger(search);
-        return router.write(leader -> leader.find(search), () -> searchAll(search, results));
+        return searchAll(search, results);
     }
 
     private FoundView searchAll(Search search, SearchResultMerger results) {

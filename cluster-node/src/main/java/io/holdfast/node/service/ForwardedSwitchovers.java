@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks which leader each outstanding switchover was forwarded to. That node has the progress, but loses leadership before the
  * switchover ends and could not be found otherwise. One entry per outstanding request. Thread-safe.
  */
-final class ForwardedSwitchovers {
+public final class ForwardedSwitchovers {
     private final Map<UUID, NodeApi> leadersByOperation = new ConcurrentHashMap<>();
 
     /** Runs the call, and remembers the operation's leader until it returns. */

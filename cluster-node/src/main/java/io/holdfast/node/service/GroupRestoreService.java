@@ -42,8 +42,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> prepareGroupRestore(GroupPlan plan) {
-        return router.saveBypassingPolicy(
-                leader -> leader.prepareGroupRestore(plan), () -> prepare(plan));
+        return router.saveBypassingPolicy(() -> prepare(plan));
     }
 
     private synchronized GroupRestore prepare(GroupPlan plan) {
@@ -85,8 +84,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> startGroupRestore(GroupStart start) {
-        return router.saveBypassingPolicy(
-                leader -> leader.startGroupRestore(start), () -> start(start.id()));
+        return router.saveBypassingPolicy(() -> start(start.id()));
     }
 
     private synchronized GroupRestore start(UUID id) {
@@ -110,8 +108,7 @@ public final class GroupRestoreService implements GroupRestoreApi {
 
     @Override
     public Saved<GroupRestore> cancelGroupRestore(UUID id) {
-        return router.saveBypassingPolicy(
-                leader -> leader.cancelGroupRestore(id), () -> cancel(id));
+        return router.saveBypassingPolicy(() -> cancel(id));
     }
 
     private synchronized GroupRestore cancel(UUID id) {

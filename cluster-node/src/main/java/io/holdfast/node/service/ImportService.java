@@ -27,38 +27,31 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Opens imports as backup jobs whose order goes to the caller instead of an agent. Thread-safe. */
-final class ImportService implements ImportApi {
+public final class ImportService implements ImportApi {
     private static final Duration CANCEL_TIMEOUT = Duration.ofSeconds(15);
 
     private final Supplier<StateQueries> state;
-    private final LeaderRouter router;
     private final JobService jobService;
     private final JobRunner jobRunner;
     private final CertificateManager certificates;
     private final InstantSource clock;
 
-    ImportService(
+    public ImportService(
             Supplier<StateQueries> state,
-            LeaderRouter router,
             JobService jobService,
             JobRunner jobRunner,
             CertificateManager certificates,
             InstantSource clock) {
         this.state = state;
-        this.router = router;
         this.jobService = jobService;
         this.jobRunner = jobRunner;
         this.certificates = certificates;
         this.clock = clock;
     }
 
-    @Override
-    public ImportJob startImport(ImportRequest request) {
-        return router.write(leader -> leader.startImport(request), () -> start(request));
-    }
-
     /** One at a time, so that two commands cannot import the same backup. */
-    private synchronized ImportJob start(ImportRequest request) {
+    @Override
+    public synchronized ImportJob startImport(ImportRequest request) {
         StateQueries queries = state.get();
         StateQueries.Client client = queries.client(request.client());
         JobService.requireNotSuspended(queries, client);
@@ -123,10 +116,6 @@ final class ImportService implements ImportApi {
 
     @Override
     public JobView reportImport(ImportReport report) {
-        return router.write(leader -> leader.reportImport(report), () -> applyReport(report));
-    }
-
-    private JobView applyReport(ImportReport report) {
         StateQueries queries = state.get();
         JobRecord job = JobService.requireJob(queries, report.job());
         if (!job.isImport()) {

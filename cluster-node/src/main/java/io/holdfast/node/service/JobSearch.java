@@ -1,5 +1,6 @@
 package io.holdfast.node.service;
 
+import io.holdfast.node.api.JobApi;
 import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
@@ -21,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 /** Searches the jobs in the local cluster state; only their progress is fetched from the leader. Thread-safe. */
 public final class JobSearch implements JobSearchApi {
     private final Supplier<ClusterState> clusterState;
-    private final NodeApiService node;
+    private final JobApi node;
     private final JobProgressTracker progressTracker;
     private final DrProtectionRecorder protectionRecorder;
     private final InstantSource clock;
 
     public JobSearch(
             Supplier<ClusterState> clusterState,
-            NodeApiService node,
+            JobApi node,
             JobProgressTracker progressTracker,
             DrProtectionRecorder protectionRecorder,
             InstantSource clock) {
@@ -60,10 +61,6 @@ public final class JobSearch implements JobSearchApi {
 
     @Override
     public Course jobCourse(UUID id) {
-        return node.router().read(leader -> leader.jobCourse(id), () -> course(id));
-    }
-
-    private Course course(UUID id) {
         ClusterState state = clusterState.get();
         JobRecord job = JobService.requireJob(StateQueries.of(state), id);
         JobQueries rows = new JobQueries(state, protectionRecorder.shownProtectedFilter());

@@ -47,7 +47,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe. */
-final class JobService {
+public final class JobService {
     private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
 
     /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
@@ -64,7 +64,7 @@ final class JobService {
     private final RandomGenerator random;
 
     /** @param queries supplies the cluster state, and throws until this node has it */
-    JobService(
+    public JobService(
             Supplier<StateQueries> queries,
             RaftClusterStateStore stateStore,
             JobRunner jobRunner,
@@ -85,7 +85,7 @@ final class JobService {
         this.random = random;
     }
 
-    UUID newId() {
+    public UUID newId() {
         return Uuid7.of(clock.millis(), random);
     }
 

@@ -8,7 +8,6 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.rest.JoinHandler;
-import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.ClientResource;
@@ -56,24 +55,12 @@ public final class JoinAdmissionService implements JoinHandler {
     private static final String USED_TOKEN_HINT =
             "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
 
-    /** This node's access to the cluster state. */
-    interface Store {
-        /** Returns the locally applied state. */
-        ClusterState state();
-
-        /** Whether this node leads the active site. */
-        boolean isActiveLeader();
-
-        /** Writes the commands in order, and waits for the other site if it is reachable. */
-        void write(List<StateCommand> commands);
-    }
-
     /** This node, and its identity folder. */
     record Self(String node, Site site, Path identity) {}
 
     private final Self self;
     private final TlsMaterial tls;
-    private final Store store;
+    private final InvitationStore store;
     private final Function<CertificateApi.AgentToCertify, String> certifier;
     private final SecurityAlarmSink alarms;
     private final InstantSource clock;
@@ -83,7 +70,7 @@ public final class JoinAdmissionService implements JoinHandler {
     JoinAdmissionService(
             Self self,
             TlsMaterial tls,
-            Store store,
+            InvitationStore store,
             Function<CertificateApi.AgentToCertify, String> certifier,
             Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
@@ -101,14 +88,15 @@ public final class JoinAdmissionService implements JoinHandler {
     public static JoinAdmissionService of(
             NodeConfig config,
             TlsMaterial tls,
-            NodeApiService node,
+            LeaderRouter router,
+            CertificateApi node,
             Predicate<UUID> isConnected,
             SecurityAlarmSink alarms,
             InstantSource clock) {
         return new JoinAdmissionService(
                 new Self(config.node(), config.site(), config.identity()),
                 tls,
-                node.router().invitationStore(),
+                router.invitationStore(),
                 node::certifyAgent,
                 isConnected,
                 alarms,

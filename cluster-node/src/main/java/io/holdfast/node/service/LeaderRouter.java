@@ -12,6 +12,7 @@ import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +32,7 @@ public final class LeaderRouter {
     private final WriteAckWaiter ackWaiter;
     private final Function<Endpoint, NodeApi> restClients;
 
-    LeaderRouter(
+    public LeaderRouter(
             String nodeId,
             RaftClusterStateStore stateStore,
             SiteStateMachineDriver siteDriver,
@@ -66,7 +67,11 @@ public final class LeaderRouter {
                 .activeLeader()
                 .filter(id -> !id.equals(nodeId))
                 .flatMap(id -> stateStore.state().mbr().flatMap(mbr -> mbr.node(id)))
-                .map(node -> restClients.apply(Endpoint.of(node.host(), node.restPort())));
+                .map(this::apiOf);
+    }
+
+    NodeApi apiOf(NodeAddress node) {
+        return restClients.apply(Endpoint.of(node.host(), node.restPort()));
     }
 
     /** Runs a write at the leader of the active site, which may be this node. */
@@ -76,38 +81,32 @@ public final class LeaderRouter {
     }
 
     /**
-     * Writes at the leader under the cluster's ack policy, and returns the protection level. If the policy requires protection, a
-     * write that cannot be PROTECTED now is refused.
+     * Makes a change on this node, the leader, and returns its protection level. If the ack policy requires protection, a change that
+     * cannot be PROTECTED now is refused.
      */
-    public <T> Saved<T> save(
-            String description, Function<NodeApi, Saved<T>> remote, Supplier<T> local) {
-        return write(
-                remote,
-                () -> {
-                    ackWaiter.checkAckPolicy(description);
-                    return awaitAck(true, stateStore.trackWritesOf(local));
-                });
+    public <T> Saved<T> save(String description, Supplier<T> change) {
+        ackWaiter.checkAckPolicy(description);
+        return awaitAck(true, stateStore.trackWritesOf(change));
     }
 
     /** Like {@code save}, but bypasses the ack policy; for handling the loss of a site or store. */
-    public <T> Saved<T> saveBypassingPolicy(Function<NodeApi, Saved<T>> remote, Supplier<T> local) {
-        return write(remote, () -> awaitAck(false, stateStore.trackWritesOf(local)));
+    public <T> Saved<T> saveBypassingPolicy(Supplier<T> change) {
+        return awaitAck(false, stateStore.trackWritesOf(change));
     }
 
-    <T> Saved<T> awaitAck(boolean policyApplies, RaftClusterStateStore.WriteResult<T> write) {
+    private <T> Saved<T> awaitAck(
+            boolean policyApplies, RaftClusterStateStore.WriteResult<T> write) {
         return ackWaiter.awaitAck(write.lineage(), write.index(), policyApplies, write.result());
     }
 
     /** Writes locally, in order, bypassing the ack policy, and returns the protection level. */
     public Saved<?> writeLocally(List<StateCommand> commands) {
-        return awaitAck(
-                false,
-                stateStore.trackWritesOf(() -> commands.stream().map(stateStore::submit).toList()));
+        return saveBypassingPolicy(() -> commands.stream().map(stateStore::submit).toList());
     }
 
     /** The store for invitations. Bypasses the ack policy, since a node may be joining to satisfy it again. */
-    JoinAdmissionService.Store invitationStore() {
-        return new JoinAdmissionService.Store() {
+    InvitationStore invitationStore() {
+        return new InvitationStore() {
             @Override
             public ClusterState state() {
                 return stateStore.state();
@@ -183,7 +182,7 @@ public final class LeaderRouter {
     }
 
     /** @throws ApiException UNAVAILABLE while this node has not received the cluster state */
-    StateQueries queries() {
+    public StateQueries queries() {
         requireState();
         return StateQueries.of(stateStore.state());
     }

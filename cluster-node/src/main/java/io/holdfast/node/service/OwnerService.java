@@ -236,8 +236,7 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public Saved<Verdict> judge(Judgement judgement) {
-        return router.save(
-                "a verdict", leader -> leader.judge(judgement), () -> saveVerdict(judgement));
+        return router.save("a verdict", () -> saveVerdict(judgement));
     }
 
     private synchronized Verdict saveVerdict(Judgement judgement) {
@@ -306,14 +305,12 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public Saved<Message> writeMessage(Writing writing) {
-        return router.saveBypassingPolicy(
-                leader -> leader.writeMessage(writing), () -> submissions.writeMessage(writing));
+        return router.saveBypassingPolicy(() -> submissions.writeMessage(writing));
     }
 
     @Override
     public Saved<List<UUID>> acknowledge(Acknowledgement answer) {
-        return router.saveBypassingPolicy(
-                leader -> leader.acknowledge(answer), () -> submissions.acknowledge(answer));
+        return router.saveBypassingPolicy(() -> submissions.acknowledge(answer));
     }
 
     @Override
@@ -323,9 +320,7 @@ public final class OwnerService implements OwnerApi {
 
     @Override
     public Saved<Chosen> changeSettings(Settings settings) {
-        return router.saveBypassingPolicy(
-                leader -> leader.changeSettings(settings),
-                () -> submissions.changeSettings(settings));
+        return router.saveBypassingPolicy(() -> submissions.changeSettings(settings));
     }
 
     private static ApiException refused(String why, String hint) {

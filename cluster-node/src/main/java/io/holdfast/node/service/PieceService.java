@@ -46,7 +46,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Serves queries about data pieces from the active site's catalogs, storage services and agents. Thread-safe; blocks. */
-final class PieceService {
+public final class PieceService implements PieceApi, CatalogApi {
     private static final Duration LIST_DEADLINE = Duration.ofMinutes(2);
 
     private static final Duration LEND_DEADLINE = Duration.ofSeconds(5);
@@ -61,7 +61,7 @@ final class PieceService {
     private final FrameFetcher frameFetcher;
 
     /** @param clusterState throws until this node has the state */
-    PieceService(
+    public PieceService(
             Supplier<StateQueries> clusterState,
             NodeRpcClients rpcClients,
             DrProtectionRecorder protectionRecorder,
@@ -74,9 +74,10 @@ final class PieceService {
     }
 
     /** Returns the matching backups, newest first. */
-    List<PieceView> pieces(Requests.PieceFilter filter) {
+    @Override
+    public List<PieceView> pieces(Requests.PieceFilter filter) {
         if (filter.partial()) {
-            return list(filter).pieces();
+            return listPieces(filter).pieces();
         }
         StateQueries queries = clusterState.get();
         return views(
@@ -85,11 +86,12 @@ final class PieceService {
     }
 
     /** Like {@link #pieces}, but names unreachable catalogs and includes what is known of their rows. */
-    CatalogApi.PieceList list(Requests.PieceFilter filter) {
+    @Override
+    public PieceList listPieces(Requests.PieceFilter filter) {
         StateQueries queries = clusterState.get();
         MergedCatalogReader.Rows known =
                 catalogs(queries).newestAvailable(toCatalogFilter(queries, filter), limit(filter));
-        return new CatalogApi.PieceList(views(queries, known.rows()), known.unreachable());
+        return new PieceList(views(queries, known.rows()), known.unreachable());
     }
 
     private MergedCatalogReader catalogs(StateQueries queries) {
@@ -123,7 +125,7 @@ final class PieceService {
     }
 
     /** Whether unexpired backups still depend on the client or catalog. */
-    boolean isNeededByBackups(Resource resource) {
+    public boolean isNeededByBackups(Resource resource) {
         return resource.type() == Resource.Type.CATALOG
                 ? catalogs(clusterState.get()).isNeeded(CatalogResource.of(resource))
                 : pieces(new Requests.PieceFilter(resource.id().toString(), 1000)).stream()
@@ -142,7 +144,8 @@ final class PieceService {
                 job.filter(id -> protectionRecorder.isShownProtected(state, id)).isPresent());
     }
 
-    PieceView piece(UUID id) {
+    @Override
+    public PieceView piece(UUID id) {
         StateQueries queries = clusterState.get();
         return view(queries, catalogRow(queries, id));
     }
@@ -153,7 +156,8 @@ final class PieceService {
         return queries.toPhysicalForRead(input, row.piece()).endpoint();
     }
 
-    PieceApi.FrameList frames(PieceApi.FrameRequest request) {
+    @Override
+    public FrameList frames(FrameRequest request) {
         List<ChunkId> ids = FrameFetcher.parseIds(request.ids());
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, request.piece());
@@ -167,7 +171,8 @@ final class PieceService {
     }
 
     /** Returns a backup's sealed header and, for a device backup, its sealed contents. */
-    SealedPiece sealedPiece(UUID id) {
+    @Override
+    public SealedPiece sealedPiece(UUID id) {
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, id);
         Endpoint storage = storageOf(queries, row);
@@ -252,7 +257,8 @@ final class PieceService {
     }
 
     /** Lists a backup's files through an agent, because servers cannot decrypt file names. */
-    List<EntryView> ls(Requests.Listing request) {
+    @Override
+    public List<EntryView> ls(Requests.Listing request) {
         StateQueries queries = clusterState.get();
         CatalogRow row = catalogRow(queries, request.piece());
         Client via =

@@ -7,7 +7,9 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceApi;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
 import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainKeyRules;
@@ -49,7 +51,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Validates and writes resources on the leader. A resource that cannot be parsed is never stored. Thread-safe. */
-final class ResourceService {
+public final class ResourceService implements ResourceApi {
     /** Caches the views of one resource type until a resource of that type changes. */
     private static final DerivedValueCache.Key<List<ResourceView>> VIEWS_CACHE_KEY =
             new DerivedValueCache.Key<>();
@@ -58,6 +60,7 @@ final class ResourceService {
     private static final Duration FORECAST_HORIZON = Duration.ofDays(7);
 
     private final RaftClusterStateStore stateStore;
+    private final LeaderRouter router;
     private final GcCoordinator gc;
     private final Predicate<Resource> hasPieces;
     private final Predicate<DomainKeyResource> isSigned;
@@ -67,8 +70,9 @@ final class ResourceService {
     private final UnaryOperator<ClientView> withLiveStatus;
 
     /** @param hasPieces whether the catalogs have a piece of a client or catalog that has not expired */
-    ResourceService(
+    public ResourceService(
             RaftClusterStateStore stateStore,
+            LeaderRouter router,
             GcCoordinator gc,
             Predicate<Resource> hasPieces,
             Predicate<DomainKeyResource> isSigned,
@@ -76,6 +80,7 @@ final class ResourceService {
             UnaryOperator<ClientView> withLiveStatus) {
         this.isSigned = isSigned;
         this.stateStore = stateStore;
+        this.router = router;
         this.gc = gc;
         this.hasPieces = hasPieces;
         this.clock = clock;
@@ -83,7 +88,8 @@ final class ResourceService {
     }
 
     /** Returns the resources, sorted by type and name. */
-    List<ResourceView> resources(@Nullable String type) {
+    @Override
+    public List<ResourceView> resources(@Nullable String type) {
         ClusterState state = stateStore.state();
         try {
             if (type == null) {
@@ -105,14 +111,33 @@ final class ResourceService {
                 .toList();
     }
 
-    List<ClientView> clients() {
+    @Override
+    public List<ClientView> clients() {
         return BackupFreshness.clients(StateQueries.of(stateStore.state()), clock.instant())
                 .stream()
                 .map(withLiveStatus)
                 .toList();
     }
 
-    ResourceView put(ResourceView view) {
+    @Override
+    public Saved<ResourceView> putResource(ResourceView view) {
+        if (view.type().equals(Resource.Type.INVITATION.word())) {
+            return router.saveBypassingPolicy(() -> put(view));
+        }
+        return router.save("the write of " + view.type() + " " + view.name(), () -> put(view));
+    }
+
+    @Override
+    public Saved<UUID> deleteResource(UUID id) {
+        return router.save("the deletion of resource " + id, () -> delete(id));
+    }
+
+    @Override
+    public Saved<List<ResourceView>> change(Requests.Changes changes) {
+        return router.save("the changes of the cluster state", () -> applyAll(changes));
+    }
+
+    private ResourceView put(ResourceView view) {
         Resource resource = new ClientRenames(stateStore.state()).prepareWrite(validate(view));
         requireUniqueCatalogAddress(stateStore.state(), resource);
         requireValidClientSyntax(stateStore.state(), resource);
@@ -211,7 +236,7 @@ final class ResourceService {
                 resource, reply instanceof CommandReply.Done done ? done.version() : -1);
     }
 
-    UUID delete(UUID id) {
+    private UUID delete(UUID id) {
         requireDeletable(id);
         stateStore.submit(new StateCommand.DeleteResource(id, StateCommand.ANY_VERSION));
         return id;
@@ -390,7 +415,7 @@ final class ResourceService {
     // Batch changes
 
     /** Makes all changes, or none when one would be refused. */
-    List<ResourceView> change(Requests.Changes changes) {
+    private List<ResourceView> applyAll(Requests.Changes changes) {
         Tried tried = dryRun(stateStore.state(), changes);
         if (!tried.refused().isEmpty()) {
             ForecastView.Refusal first = tried.refused().getFirst();
@@ -413,7 +438,8 @@ final class ResourceService {
         return PendingDomainMoves.releaseWritten(stateStore, written);
     }
 
-    ForecastView forecast(Requests.Changes changes) {
+    @Override
+    public ForecastView forecast(Requests.Changes changes) {
         ClusterState now = stateStore.state();
         Tried tried = dryRun(now, changes);
         StateQueries before = StateQueries.of(now);

@@ -40,11 +40,11 @@ import java.util.concurrent.Future;
  * Verifies the stores of both sites at an operator's request. Stateless: each store tracks its progress by run id, so a new leader
  * can continue polling.
  */
-final class StoreVerifyService {
+public final class StoreVerifyService {
     private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
 
-    StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+    public StoreVerifyService(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
     }

@@ -1,8 +1,6 @@
 /**
- * The server-side implementation of {@link io.holdfast.node.api.NodeApi}, including status and metrics.
- *
- * <p>Start at {@code NodeApiService}, which delegates each call to the responsible service. Calls that need the leader are forwarded
- * to it.
+ * The services that implement the parts of {@link io.holdfast.node.api.NodeApi} on one node. {@code CallPolicies} says which
+ * node serves a call.
  */
 @NullMarked
 package io.holdfast.node.service;

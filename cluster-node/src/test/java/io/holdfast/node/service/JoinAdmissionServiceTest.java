@@ -50,7 +50,7 @@ class JoinAdmissionServiceTest {
             new JoinAdmissionService(
                     new JoinAdmissionService.Self("d1", Site.DR, Path.of("nowhere")),
                     tls,
-                    new JoinAdmissionService.Store() {
+                    new InvitationStore() {
                         @Override
                         public ClusterState state() {
                             return record.state();

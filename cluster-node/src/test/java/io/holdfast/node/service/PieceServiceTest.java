@@ -7,7 +7,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.transport.wire.RemoteException;
 import org.junit.jupiter.api.Test;
 
-class NodeApiServiceTest {
+class PieceServiceTest {
     /** A path that a piece does not hold is no refusal by mode, epoch or policy. */
     @Test
     void whatAnAgentDoesNotFindIsNotFound() {

@@ -1,0 +1,93 @@
+package io.holdfast.node.access;
+
+import io.holdfast.node.api.Apis;
+import io.holdfast.standard.Permission;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** Checks the caller's permission for a call, makes the call, and filters its response. */
+interface AccessRule {
+    /** Only for calls that reveal no client, or concern only the caller. */
+    AccessRule ANY_USER = (scope, call) -> call.on(scope.api());
+
+    AccessRule ADMIN = clusterWide(Permission.ADMINISTER);
+
+    Object invoke(ClientScope scope, Apis.Call call);
+
+    /** Requires the permission for the whole cluster. */
+    static AccessRule clusterWide(Permission permission) {
+        return (scope, call) -> call.on(scope.withPermission(permission).forCluster());
+    }
+
+    /** Requires the permission for any client. The service limits its response to the caller's clients. */
+    static AccessRule anyScope(Permission permission) {
+        return anyScope(permission, ANY_USER);
+    }
+
+    /** Requires the permission for any client, then applies the rule. */
+    static AccessRule anyScope(Permission permission, AccessRule rule) {
+        return (callerScope, call) -> {
+            ClientScope scope = callerScope.withPermission(permission);
+            if (!scope.rights().maySomewhere(permission)) {
+                throw scope.refusal(permission.deed());
+            }
+            return rule.invoke(scope, call);
+        };
+    }
+
+    /** Requires the permission for any client. The handler checks and makes the call. */
+    static <A> AccessRule handled(
+            Permission permission, BiFunction<ClientScope, A, Object> handler) {
+        return anyScope(
+                permission,
+                (scope, call) ->
+                        withArgument(call, (A argument) -> handler.apply(scope, argument)));
+    }
+
+    /** Like {@link #handled}, but a caller with the permission for the whole cluster bypasses the handler. */
+    static <A> AccessRule scoped(
+            Permission permission, BiFunction<ClientScope, A, Object> handler) {
+        return ifLimited(permission, handled(permission, handler));
+    }
+
+    /** Like {@link #scoped}, for a call without an argument. */
+    static AccessRule filtered(Permission permission, Function<ClientScope, Object> handler) {
+        return ifLimited(permission, (scope, _) -> handler.apply(scope));
+    }
+
+    /** Requires the permission for the client that the argument names. */
+    static <A> AccessRule forClient(Permission permission, Function<A, String> client) {
+        return ifLimited(
+                permission, (scope, call) -> call.on(scope.forClient(withArgument(call, client))));
+    }
+
+    /** For a call whose argument is the client's name. */
+    static AccessRule forClient(Permission permission) {
+        return forClient(permission, Function.identity());
+    }
+
+    /** Requires the permission for the client of the backup that the argument names. */
+    static <A> AccessRule forBackup(Permission permission, Function<A, UUID> backup) {
+        return ifLimited(
+                permission, (scope, call) -> call.on(scope.forPiece(withArgument(call, backup))));
+    }
+
+    /** For a call whose argument is the backup's id. */
+    static AccessRule forBackup(Permission permission) {
+        return forBackup(permission, Function.identity());
+    }
+
+    private static AccessRule ifLimited(Permission permission, AccessRule rule) {
+        return anyScope(
+                permission,
+                (scope, call) -> (scope.isClusterWide() ? ANY_USER : rule).invoke(scope, call));
+    }
+
+    // A function of the wrong type fails the call before it is made. Only an optional argument is
+    // null.
+    @SuppressWarnings({"unchecked", "NullAway"})
+    private static <A, R> R withArgument(Apis.Call call, Function<A, R> function) {
+        return function.apply((A) call.argument());
+    }
+}
