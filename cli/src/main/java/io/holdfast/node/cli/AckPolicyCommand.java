@@ -44,7 +44,7 @@ final class AckPolicyCommand extends ApiCommand {
         Policy chosen = policy;
         if (chosen == null) {
             StatusView status = cluster.read(api -> api.status());
-            output.result(status, StatusCommand.formatAckPolicy(status));
+            output.result(status, AckPolicyCommand.formatAckPolicy(status));
             return ExitCode.DONE;
         }
         Saved<StatusView> saved =
@@ -52,7 +52,19 @@ final class AckPolicyCommand extends ApiCommand {
                         api.ackPolicy(
                                 new Requests.ChooseAckPolicy(
                                         chosen.name(), cluster.context().operator(), reason)));
-        output.printSaved(saved, StatusCommand.formatAckPolicy(saved.result()));
+        output.printSaved(saved, AckPolicyCommand.formatAckPolicy(saved.result()));
         return ExitCode.DONE;
+    }
+
+    /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
+    static String formatAckPolicy(StatusView status) {
+        return "Ack policy "
+                + status.ackPolicy()
+                + (status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
+                + "; "
+                + (status.level() == null
+                        ? "level unknown here: ask the leader of site " + status.activeSite()
+                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk()))
+                + "\n";
     }
 }

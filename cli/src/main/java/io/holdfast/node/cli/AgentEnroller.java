@@ -65,7 +65,7 @@ final class AgentEnroller {
         char[] passphrase = PassphraseReader.read(passphraseFile, false);
         try {
             return DomainEnrolmentKey.of(
-                    key.domain(), KeyCommand.opener(cluster, passphrase).open(key));
+                    key.domain(), DomainKeySupport.opener(cluster, passphrase).open(key));
         } catch (WrongPassphrase e) {
             throw new CliException(
                     ExitCode.FAILED,
@@ -128,7 +128,7 @@ final class AgentEnroller {
                         .requireKey(ClientResource.of(client).domainKey());
         DomainKeyResource key = DomainKeyResource.of(domainKey);
         try {
-            DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
+            DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
             List<RecoveryKey> former = new ArrayList<>();
             for (ResourceView view :
                     cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {

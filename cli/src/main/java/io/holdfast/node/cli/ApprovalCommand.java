@@ -74,7 +74,9 @@ final class ApprovalCommand {
             ClusterClient cluster, CommandOutput output, Function<NodeApi, Saved<Request>> call) {
         Saved<Request> saved = cluster.write(call);
         if (saved.result().state() == ApprovalApi.State.WAITING) {
-            InServerCommandRunner.markAwaitingApproval();
+            if (InServerTerminal.CURRENT.isBound()) {
+                InServerTerminal.CURRENT.get().markAwaitingApproval();
+            }
         }
         output.printSaved(saved, describeWithNextStep(saved.result()));
         return ExitCode.DONE;

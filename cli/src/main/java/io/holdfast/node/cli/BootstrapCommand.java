@@ -177,7 +177,7 @@ final class BootstrapCommand {
                             cluster,
                             client,
                             passphraseFile,
-                            ClientCommand.isRevoked(cluster, client)));
+                            RevokeSupport.isRevoked(cluster, client)));
         }
     }
 

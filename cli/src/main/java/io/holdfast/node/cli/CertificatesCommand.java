@@ -100,7 +100,7 @@ final class CertificatesCommand extends ApiCommand {
                 issuer = caOptions.open(cluster);
             }
             Duration validity = Duration.ofDays(validityDays);
-            if (InServerCommandRunner.isInServer()) {
+            if (InServerTerminal.CURRENT.isBound()) {
                 output.note("Your own certificate belongs to your account, and is unchanged.");
             } else {
                 own.renew(issuer.renew(own.chain().get(0), validity));
@@ -142,7 +142,7 @@ final class CertificatesCommand extends ApiCommand {
                     new ArrayList<>(
                             cluster.write(api ->
                                     api.renewCertificates(new CertificateApi.Renewals(chains))));
-            if (!InServerCommandRunner.isInServer()) {
+            if (!InServerTerminal.CURRENT.isBound()) {
                 renewed.add(own.identity().subject());
                 updateOperatorExpiry(cluster, own);
                 new MethodStatementClient(cluster).renewSignatures();

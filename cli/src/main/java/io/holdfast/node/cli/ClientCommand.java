@@ -6,7 +6,6 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
@@ -362,28 +361,6 @@ final class ClientCommand {
         return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
     }
 
-    static ResourceView requireResource(ClusterClient cluster, Resource.Type type, String name) {
-        return cluster.read(api -> api.resources(type.word())).stream()
-                .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
-                .findFirst()
-                .orElseThrow(() -> notFound(type, name));
-    }
-
-    /** Whether a client was revoked, and none of its agents has joined since. */
-    static boolean isRevoked(ClusterClient cluster, Resource client) {
-        return RevokeSupport.fetchRevocations(cluster)
-                .until(PeerIdentity.AGENT + "/" + client.id())
-                .filter(until -> AgentPublicKey.areEnded(client, until))
-                .isPresent();
-    }
-
-    private static CliException notFound(Resource.Type type, String name) {
-        return new CliException(
-                ExitCode.FAILED,
-                "There is no " + type.word() + " " + name + ".",
-                "See: holdfast client list.");
-    }
-
     /** Re-enrols a client's agents. */
     @Command(
             name = "enrol",
@@ -450,7 +427,7 @@ final class ClientCommand {
                         "Client " + client.name() + " has no address at DR.",
                         "Give it one with --dr-address.");
             }
-            if (isRevoked(cluster, client)) {
+            if (RevokeSupport.isRevoked(cluster, client)) {
                 throw new CliException(
                         ExitCode.REFUSED,
                         "Client " + client.name() + " was revoked: its secret may be compromised.",
@@ -461,7 +438,7 @@ final class ClientCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws Exception {
-            ResourceView read = requireResource(cluster, Resource.Type.CLIENT, name);
+            ResourceView read = ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
             if (drAddress != null) {
                 read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
             }
@@ -510,7 +487,8 @@ final class ClientCommand {
 
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
-            ResourceView client = requireResource(cluster, Resource.Type.CLIENT, name);
+            ResourceView client =
+                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
             return RevokeSupport.confirmAndRevoke(
                     cluster,
                     output,
@@ -540,7 +518,7 @@ final class ClientCommand {
                     cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
                             .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
                             .findFirst()
-                            .orElseThrow(() -> notFound(Resource.Type.CLIENT, name));
+                            .orElseThrow(() -> ResourceLookup.notFound(Resource.Type.CLIENT, name));
             ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
             Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
             output.printSaved(

@@ -25,7 +25,7 @@ final class ClientRenameCommand extends ApiCommand {
     @Override
     int run(ClusterClient cluster, CommandOutput output) {
         ClientCommand.requireValidName(newName);
-        ResourceView old = ClientCommand.requireResource(cluster, Resource.Type.CLIENT, name);
+        ResourceView old = ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
         if (old.name().equals(newName)) {
             output.result(old, "Nothing to change: client " + newName + ".");
             return ExitCode.DONE;

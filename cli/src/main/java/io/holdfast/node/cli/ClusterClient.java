@@ -93,8 +93,8 @@ final class ClusterClient implements AutoCloseable {
     private final TlsMaterial tls;
     private final HttpClient httpClient;
     private final long maxResponseBytes =
-            InServerCommandRunner.isInServer()
-                    ? InServerCommandRunner.MAX_RESPONSE_BYTES
+            InServerTerminal.CURRENT.isBound()
+                    ? InServerTerminal.MAX_RESPONSE_BYTES
                     : Long.MAX_VALUE;
     private final Consumer<String> notices;
 

@@ -38,7 +38,7 @@ final class ConfirmationOptions {
             return;
         }
         Terminal terminal =
-                HoldfastCommand.terminal(command)
+                Terminal.of(command)
                         .orElseThrow(() ->
                                 new CliException(
                                         ExitCode.USAGE,

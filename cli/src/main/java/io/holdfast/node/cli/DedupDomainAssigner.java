@@ -119,12 +119,12 @@ final class DedupDomainAssigner {
             requireAdministrator("create a dedup domain");
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
-                DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
+                DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
                 var _ =
-                        KeyCommand.unlock(
+                        DomainKeySupport.unlock(
                                 DomainKeyResource.of(requireKey(ClusterFolderCreator.DOMAIN_KEY)),
                                 keys);
-                var _ = KeyCommand.createKey(cluster, name, keys);
+                var _ = DomainKeySupport.createKey(cluster, name, keys);
                 return;
             } finally {
                 Arrays.fill(passphrase, '\0');

@@ -54,7 +54,7 @@ final class DownloadsCommand extends ApiCommand {
                             : clients.stream()
                                     .distinct()
                                     .map(name ->
-                                            ClientCommand.requireResource(
+                                            ResourceLookup.requireResource(
                                                     cluster, Resource.Type.CLIENT, name))
                                     .toList()) {
                 setConsent(cluster, client, state.equals("on"), output);

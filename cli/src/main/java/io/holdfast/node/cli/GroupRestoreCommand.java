@@ -365,7 +365,7 @@ final class GroupRestoreCommand extends ApiCommand {
         for (int i = pieces.size(); i < sealed.size(); i++) {
             before.put(sealed.get(i).piece().client(), sealed.get(i).settings(roots.get(i)));
         }
-        boolean withLines = showLines || HoldfastCommand.terminal(spec).isPresent();
+        boolean withLines = showLines || Terminal.of(spec).isPresent();
         List<PieceView> unconfirmed = new ArrayList<>();
         for (int i = 0; i < pieces.size(); i++) {
             PieceView piece = pieces.get(i);

@@ -55,7 +55,7 @@ import picocli.CommandLine.Spec;
             "",
             "Example: holdfast status --context /srv/holdfast/operator/context.json"
         })
-public final class HoldfastCommand implements Runnable {
+public final class HoldfastCommand implements Runnable, Terminal.Owner {
 
     private static final List<Class<?>> COMMANDS =
             List.of(
@@ -148,11 +148,9 @@ public final class HoldfastCommand implements Runnable {
         this.terminal = terminal;
     }
 
-    /** Returns the terminal for prompts, as configured on the root command. */
-    static Optional<Terminal> terminal(CommandSpec command) {
-        return command.root().userObject() instanceof HoldfastCommand holdfast
-                ? holdfast.terminal.get()
-                : Terminal.find();
+    @Override
+    public Optional<Terminal> terminal() {
+        return terminal.get();
     }
 
     /** Runs when no subcommand is given: prints the version if requested, or else the usage. */

@@ -118,7 +118,7 @@ final class ImportCommand {
         final int run(ClusterClient cluster, char[] passphrase, CommandOutput output)
                 throws IOException, InterruptedException {
             Resource owner =
-                    ClientCommand.requireResource(cluster, Resource.Type.CLIENT, client)
+                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, client)
                             .toResource();
             BackupImporter importer = new BackupImporter(cluster, output, passphrase);
             for (ForeignBackup backup : backups()) {

@@ -30,12 +30,9 @@ import picocli.CommandLine.ParseResult;
  * </table>
  */
 public final class InServerCommandRunner implements AutoCloseable {
-    /** Limits the size of a node's response, to protect the server's heap. */
-    static final int MAX_RESPONSE_BYTES = 16 << 20;
 
     private static final int SCRATCH_BYTES = 8 << 20;
     private static final Set<String> RUNNER_OPTIONS = Set.of("context", "json", "invite", "check");
-    private static final ScopedValue<Answers> TERMINAL = ScopedValue.newInstance();
 
     private final FilledCommandForm form;
     private final String typedConfirmation;
@@ -62,23 +59,6 @@ public final class InServerCommandRunner implements AutoCloseable {
             Files.write(
                     scratchFileSystem.getPath(file.getKey()),
                     file.getValue().getBytes(StandardCharsets.UTF_8));
-        }
-    }
-
-    /** Whether the current thread is running a command inside a server. */
-    static boolean isInServer() {
-        return TERMINAL.isBound();
-    }
-
-    /** The terminal of the command that this thread runs. */
-    static Terminal terminal() {
-        return TERMINAL.get();
-    }
-
-    /** Records that the current thread's in-server command, if any, left a request awaiting approval. */
-    static void markAwaitingApproval() {
-        if (isInServer()) {
-            TERMINAL.get().markAwaitingApproval();
         }
     }
 
@@ -110,7 +90,7 @@ public final class InServerCommandRunner implements AutoCloseable {
                 throw e;
             }
         });
-        return ScopedValue.where(TERMINAL, new Answers())
+        return ScopedValue.where(InServerTerminal.CURRENT, new Answers())
                 .call(() -> HoldfastCommand.run(line, out, err, args));
     }
 
@@ -156,8 +136,9 @@ public final class InServerCommandRunner implements AutoCloseable {
         scratchFileSystem.close();
     }
 
-    private final class Answers implements Terminal {
-        void markAwaitingApproval() {
+    private final class Answers implements InServerTerminal {
+        @Override
+        public void markAwaitingApproval() {
             awaitingApproval = true;
         }
 

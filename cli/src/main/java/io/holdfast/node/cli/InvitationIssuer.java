@@ -313,7 +313,7 @@ final class InvitationIssuer {
                         token,
                         InvitedMemberFolderCreator.forOperator(
                                 name, deputy, issuer.withShares(context.identity()), context));
-        var _ = OperatorCommand.register(cluster, id, name, deputy.chain().getFirst());
+        var _ = OperatorRegistration.register(cluster, id, name, deputy.chain().getFirst());
         return saveInvitation(invitation.vouchedBy(memberCa), token, "the machine of " + name);
     }
 

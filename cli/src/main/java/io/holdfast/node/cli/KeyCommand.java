@@ -1,19 +1,16 @@
 package io.holdfast.node.cli;
 
-import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.RetiredDomainKeys;
-import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Resource;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -51,12 +48,8 @@ final class KeyCommand {
     private record Shown(
             String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
 
-    static List<ResourceView> fetchKeys(ClusterClient cluster) {
-        return cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()));
-    }
-
     private static ResourceView requireKey(ClusterClient cluster, String name) {
-        return fetchKeys(cluster).stream()
+        return DomainKeySupport.fetchKeys(cluster).stream()
                 .filter(r -> r.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
@@ -102,42 +95,6 @@ final class KeyCommand {
         return table.toString();
     }
 
-    static List<DomainKeyResource> toDomainKeys(List<ResourceView> views) {
-        return views.stream().map(view -> DomainKeyResource.of(view.toResource())).toList();
-    }
-
-    /** Returns an opener for the cluster's domain keys. The caller wipes the passphrase. */
-    static DomainKeyOpener opener(ClusterClient cluster, char[] passphrase) {
-        return DomainKeyOpener.of(toDomainKeys(fetchKeys(cluster)), passphrase);
-    }
-
-    static UnlockedDomainKeys unlock(DomainKeyResource key, DomainKeyOpener keys)
-            throws IOException {
-        try {
-            return keys.open(key);
-        } catch (WrongPassphrase e) {
-            throw new CliException(
-                    ExitCode.FAILED,
-                    "The passphrase does not open key " + key.name() + "; nothing was changed.",
-                    "Use a current passphrase of the cluster.");
-        }
-    }
-
-    /** Creates a domain key, and saves its enrolment key for this operator. The passphrase must have been verified. */
-    static Saved<ResourceView> createKey(ClusterClient cluster, String name, DomainKeyOpener keys)
-            throws IOException {
-        DomainKeyResource key;
-        try {
-            key = keys.create(name, JobCommandSupport.newId(), new SecureRandom());
-        } catch (WrongPassphrase e) {
-            throw new IllegalStateException("The passphrase was not checked", e);
-        }
-        ResourceView resource = ResourceView.of(key.toResource(JobCommandSupport.newId()), 0);
-        // Save the enrolment key first: it is harmless if the write below fails.
-        DomainEnrolmentKey.of(key.domain(), unlock(key, keys)).save(cluster.context().identity());
-        return cluster.write(api -> api.putResource(resource));
-    }
-
     /** A command that needs the cluster's passphrase, and wipes it afterwards. */
     abstract static class WithPassphrase extends ApiCommand {
         @Option(
@@ -150,10 +107,11 @@ final class KeyCommand {
         final int run(ClusterClient cluster, CommandOutput output) throws IOException {
             char[] passphrase = PassphraseReader.read(passphraseFile, false);
             try {
-                List<ResourceView> keys = fetchKeys(cluster);
-                DomainKeyOpener opener = DomainKeyOpener.of(toDomainKeys(keys), passphrase);
-                for (DomainKeyResource key : toDomainKeys(keys)) {
-                    var _ = unlock(key, opener);
+                List<ResourceView> keys = DomainKeySupport.fetchKeys(cluster);
+                DomainKeyOpener opener =
+                        DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
+                for (DomainKeyResource key : DomainKeySupport.toDomainKeys(keys)) {
+                    var _ = DomainKeySupport.unlock(key, opener);
                 }
                 run(cluster, output, keys.stream().map(ResourceView::name).toList(), opener);
                 return ExitCode.DONE;
@@ -196,7 +154,7 @@ final class KeyCommand {
                         "Key " + name + " already exists; nothing was changed.",
                         "Choose another name.");
             }
-            Saved<ResourceView> saved = createKey(cluster, name, opener);
+            Saved<ResourceView> saved = DomainKeySupport.createKey(cluster, name, opener);
             UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
             output.printSaved(
                     saved.with(new Shown(name, domain, List.of(), true, false)),
@@ -216,7 +174,7 @@ final class KeyCommand {
     static final class Listing extends ApiCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) throws IOException {
-            List<Shown> keys = summarize(cluster, fetchKeys(cluster));
+            List<Shown> keys = summarize(cluster, DomainKeySupport.fetchKeys(cluster));
             output.result(keys, formatTable(keys));
             return ExitCode.DONE;
         }

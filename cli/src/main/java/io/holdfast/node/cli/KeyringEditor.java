@@ -73,7 +73,7 @@ final class KeyringEditor {
                 new Keyring.Author(
                         cluster.context().operator(), InstantSource.system().instant(), epoch);
         OperatorKeyringFiles.installKeyring(cluster.context(), toDomainKey(keyringHolder()), epoch);
-        opener = DomainKeyOpener.of(KeyCommand.toDomainKeys(keys), passphrase);
+        opener = DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
         Optional<Keyring.Unlocked> found;
         try {
             found = opener.unlocked();
@@ -126,7 +126,7 @@ final class KeyringEditor {
     }
 
     UnlockedDomainKeys unlock(DomainKeyResource key) throws IOException {
-        return KeyCommand.unlock(key, opener);
+        return DomainKeySupport.unlock(key, opener);
     }
 
     /** Writes a keyring with a new master secret, a single passphrase, and the given member CA. */

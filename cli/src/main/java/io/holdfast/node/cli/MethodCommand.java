@@ -328,7 +328,7 @@ final class MethodCommand {
         @Override
         int run(ClusterClient cluster, CommandOutput output) {
             ResourceView view =
-                    ClientCommand.requireResource(cluster, Resource.Type.CLIENT, client);
+                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, client);
             boolean standIn = ClientResource.of(view.toResource()).drAddress().isPresent();
             List<Check> checks = new ArrayList<>();
             for (Site site : standIn ? List.of(Site.LOCAL, Site.DR) : List.of(Site.LOCAL)) {

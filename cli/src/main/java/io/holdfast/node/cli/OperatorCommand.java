@@ -14,11 +14,9 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.pki.MemberCredentials;
-import io.holdfast.transport.tls.CertifiedRights;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,18 +42,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: holdfast operator list"})
 final class OperatorCommand {
-    /** Saves an operator's resource, with the certificate's expiry and rights. */
-    static Saved<ResourceView> register(
-            ClusterClient cluster, UUID id, String name, X509Certificate certificate) {
-        Resource resource =
-                new OperatorResource(
-                                name,
-                                certificate.getNotAfter().toInstant().toString(),
-                                cluster.context().operator(),
-                                CertifiedRights.orNone(certificate))
-                        .toResource(id);
-        return cluster.write(api -> api.putResource(ResourceView.of(resource, -1)));
-    }
 
     static Optional<ResourceView> findOperator(ClusterClient cluster, String name) {
         return cluster.read(api -> api.resources(Resource.Type.OPERATOR.word())).stream()
@@ -160,7 +146,9 @@ final class OperatorCommand {
             Path file = OperatorFolder.write(home, context, name, credentials, dir);
             Saved<ResourceView> saved;
             try {
-                saved = register(cluster, id, name, credentials.chain().getFirst());
+                saved =
+                        OperatorRegistration.register(
+                                cluster, id, name, credentials.chain().getFirst());
             } catch (ApiException e) {
                 if (e.kind() != ApiException.Kind.UNKNOWN) {
                     OperatorFolder.delete(home);

@@ -54,7 +54,7 @@ final class OperatorKeyringFiles {
             if (!folder.keyring().map(Keyring::fingerprint).equals(Optional.of(health.keyring()))) {
                 Optional<DomainKeyResource> holder =
                         KeyringSlots.holder(
-                                        KeyCommand.toDomainKeys(
+                                        DomainKeySupport.toDomainKeys(
                                                 leader.api()
                                                         .resources(
                                                                 Resource.Type.DOMAIN_KEY.word())))

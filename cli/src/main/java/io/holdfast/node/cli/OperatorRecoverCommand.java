@@ -112,11 +112,11 @@ final class OperatorRecoverCommand implements Callable<Integer> {
                         temporary,
                         EscrowedFiles.issuer(access.home()));
         Path identity = OperatorContext.read(context).identity();
-        DomainKeyOpener keys = KeyCommand.opener(cluster, passphrase);
+        DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
         for (ResourceView view :
                 cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
             DomainKeyResource key = DomainKeyResource.of(view.toResource());
-            DomainEnrolmentKey.of(key.domain(), KeyCommand.unlock(key, keys)).save(identity);
+            DomainEnrolmentKey.of(key.domain(), DomainKeySupport.unlock(key, keys)).save(identity);
         }
         MemberCredentials full =
                 access.memberCa()
@@ -148,7 +148,7 @@ final class OperatorRecoverCommand implements Callable<Integer> {
             ClusterClient cluster, MemberCredentials credentials, CommandOutput output) {
         try {
             var _ =
-                    OperatorCommand.register(
+                    OperatorRegistration.register(
                             cluster,
                             OperatorCommand.findOperator(cluster, name)
                                     .map(ResourceView::id)

@@ -32,9 +32,9 @@ final class ReadGrantIssuer {
         Optional<ReadGrantInputs> needed =
                 cluster.read(api -> ReadGrantInputs.prepare(api, piece, reader));
         if (needed.isPresent()
-                && ClientCommand.isRevoked(
+                && RevokeSupport.isRevoked(
                         cluster,
-                        ClientCommand.requireResource(cluster, Resource.Type.CLIENT, reader)
+                        ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, reader)
                                 .toResource())) {
             throw new CliException(
                     ExitCode.REFUSED,

@@ -42,14 +42,14 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
     @Override
     void run(ClusterClient cluster, CommandOutput output, List<String> keys, DomainKeyOpener opener)
             throws IOException {
-        List<ResourceView> currentKeys = KeyCommand.fetchKeys(cluster);
+        List<ResourceView> currentKeys = DomainKeySupport.fetchKeys(cluster);
         List<ResourceView> returnedKeys =
                 cluster.read(api -> api.reconcileReport()).settings().stream()
                         .filter(setting -> setting.type().equals(Resource.Type.DOMAIN_KEY.word()))
                         .flatMap(setting -> Optional.ofNullable(setting.theirs()).stream())
                         .toList();
         Set<UUID> known =
-                KeyCommand.toDomainKeys(currentKeys).stream()
+                DomainKeySupport.toDomainKeys(currentKeys).stream()
                         .map(DomainKeyResource::domain)
                         .collect(Collectors.toSet());
         List<Resource> existing = currentKeys.stream().map(ResourceView::toResource).toList();
@@ -72,7 +72,7 @@ final class ReconcileKeysCommand extends KeyCommand.WithPassphrase {
                         RETURNED_PASSPHRASE_OPTION);
         try {
             DomainKeyOpener returned =
-                    DomainKeyOpener.of(KeyCommand.toDomainKeys(returnedKeys), passphrase);
+                    DomainKeyOpener.of(DomainKeySupport.toDomainKeys(returnedKeys), passphrase);
             for (Resource copy : missing) {
                 DomainKeyResource key = DomainKeyResource.of(copy);
                 resealed.add(

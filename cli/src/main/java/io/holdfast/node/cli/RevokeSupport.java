@@ -4,8 +4,10 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
+import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.security.cert.CertificateException;
@@ -81,5 +83,13 @@ final class RevokeSupport {
             Uninterruptibles.sleepUninterruptibly(Duration.between(now, second.plusSeconds(1)));
         }
         return subject -> Optional.ofNullable(until.get(subject));
+    }
+
+    /** Whether a client was revoked, and none of its agents has joined since. */
+    static boolean isRevoked(ClusterClient cluster, Resource client) {
+        return RevokeSupport.fetchRevocations(cluster)
+                .until(PeerIdentity.AGENT + "/" + client.id())
+                .filter(until -> AgentPublicKey.areEnded(client, until))
+                .isPresent();
     }
 }

@@ -38,18 +38,6 @@ final class StatusCommand extends ApiCommand {
         return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
     }
 
-    /** Returns a line like {@code Ack policy availability; UNPROTECTED: RPO at risk since ...}. */
-    static String formatAckPolicy(StatusView status) {
-        return "Ack policy "
-                + status.ackPolicy()
-                + (status.ackPolicyBinds() ? "" : " (suspended: the other site is lost)")
-                + "; "
-                + (status.level() == null
-                        ? "level unknown here: ask the leader of site " + status.activeSite()
-                        : status.level() + CliFormat.rpoRiskSuffix(status.rpoAtRisk()))
-                + "\n";
-    }
-
     /** Returns a line like {@code Link to dr, limited to 2.0 MB/s in office hours: caught up}. */
     static String formatLink(LinkView link) {
         String limit =
@@ -154,7 +142,7 @@ final class StatusCommand extends ApiCommand {
                             status.openJobs() == 1 ? "" : "s",
                             status.unprotectedPieces(),
                             status.unprotectedPieces() == 1 ? "" : "s"));
-            text.append(formatAckPolicy(status));
+            text.append(AckPolicyCommand.formatAckPolicy(status));
             if (status.link() != null) {
                 text.append(formatLink(status.link()));
             }
