@@ -1,4 +1,4 @@
-@import io.holdfast.node.cli.*
+@import io.holdfast.node.cli.forms.*
 @import io.holdfast.node.console.*
 @import io.holdfast.node.console.actions.*
 @param ConsoleRequest visit

@@ -230,7 +230,7 @@ class LayeringTest {
                         "ProcessBuilder#<init>");
         noClasses()
                 .that()
-                .areAssignableTo("io.holdfast.node.cli.ApiCommand")
+                .areAssignableTo("io.holdfast.node.cli.support.ApiCommand")
                 .and() // the console always gives the first a file, and does not offer the second
                 .haveNameNotMatching(".*\\.(Apply|Readmit)Command")
                 .should()
@@ -571,7 +571,7 @@ class LayeringTest {
                                                 resideInAnyPackage(
                                                         in("chaos"),
                                                         in("drill"),
-                                                        "io.holdfast.node.cli",
+                                                        in("node.cli"),
                                                         "io.holdfast.node.api",
                                                         in("standard"),
                                                         in("chunk")))))

@@ -12,7 +12,7 @@ import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;

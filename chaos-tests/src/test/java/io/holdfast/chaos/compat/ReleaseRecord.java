@@ -33,7 +33,12 @@ record ReleaseRecord(Set<String> commands, JsonNode json, Set<String> names) {
 
     /** Packages that hold no command, but fill the output or choose the exit code of one. */
     private static final List<String> ALSO_TRACED =
-            List.of("io.holdfast.node.recovery", "io.holdfast.transport.join");
+            List.of(
+                    "io.holdfast.node.cli.support",
+                    "io.holdfast.node.cli.selection",
+                    "io.holdfast.node.cli.spi",
+                    "io.holdfast.node.recovery",
+                    "io.holdfast.transport.join");
 
     /** Describes the build on the class path. */
     static ReleaseRecord of(Checkout checkout, Path scratch)

@@ -8,7 +8,7 @@ import io.holdfast.chaos.feature.RansomwareSimulator.Attack;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

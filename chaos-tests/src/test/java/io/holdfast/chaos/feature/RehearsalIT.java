@@ -18,7 +18,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.client.RestClient;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.replication.site.SiteRpcClient;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chaos.kit.ClusterWaits;
 import io.holdfast.drill.process.CliDriver.Result;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.holdfast.drill.process.CliDriver.Result;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.JobView;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Release;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,8 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;

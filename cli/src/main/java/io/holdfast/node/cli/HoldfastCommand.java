@@ -10,6 +10,73 @@ import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
+import io.holdfast.node.cli.access.ApprovalCommand;
+import io.holdfast.node.cli.access.AuditCommand;
+import io.holdfast.node.cli.access.CertificatesCommand;
+import io.holdfast.node.cli.access.DownloadsCommand;
+import io.holdfast.node.cli.access.OperatorCommand;
+import io.holdfast.node.cli.access.OwnerCommand;
+import io.holdfast.node.cli.access.PortalCommand;
+import io.holdfast.node.cli.access.SsoCommand;
+import io.holdfast.node.cli.access.TokenCommand;
+import io.holdfast.node.cli.access.UserCommand;
+import io.holdfast.node.cli.browse.BackupsCommand;
+import io.holdfast.node.cli.browse.CatCommand;
+import io.holdfast.node.cli.browse.DiffCommand;
+import io.holdfast.node.cli.browse.ExtractCommand;
+import io.holdfast.node.cli.browse.FindCommand;
+import io.holdfast.node.cli.browse.LsCommand;
+import io.holdfast.node.cli.browse.MountCommand;
+import io.holdfast.node.cli.browse.VersionsCommand;
+import io.holdfast.node.cli.clients.AgentCommand;
+import io.holdfast.node.cli.clients.BootstrapCommand;
+import io.holdfast.node.cli.clients.ClientCommand;
+import io.holdfast.node.cli.cluster.InitCommand;
+import io.holdfast.node.cli.cluster.NodeCommand;
+import io.holdfast.node.cli.cluster.ReadmitCommand;
+import io.holdfast.node.cli.cluster.RecoveryCommands;
+import io.holdfast.node.cli.cluster.ServerCommand;
+import io.holdfast.node.cli.cluster.SiteCommand;
+import io.holdfast.node.cli.cluster.UpgradeCommand;
+import io.holdfast.node.cli.dr.AckPolicyCommand;
+import io.holdfast.node.cli.dr.AutoFailoverCommand;
+import io.holdfast.node.cli.dr.FailoverCommand;
+import io.holdfast.node.cli.dr.LossLedgerCommand;
+import io.holdfast.node.cli.dr.ReconcileCommand;
+import io.holdfast.node.cli.dr.RehearseCommand;
+import io.holdfast.node.cli.dr.ReplicationCommand;
+import io.holdfast.node.cli.dr.SwitchoverCommand;
+import io.holdfast.node.cli.enrolment.InvitationCommand;
+import io.holdfast.node.cli.enrolment.JoinCommand;
+import io.holdfast.node.cli.imports.ImportCommand;
+import io.holdfast.node.cli.jobs.BackupCommand;
+import io.holdfast.node.cli.jobs.JobCommand;
+import io.holdfast.node.cli.jobs.JobIdentifierCommand;
+import io.holdfast.node.cli.jobs.JobsCommand;
+import io.holdfast.node.cli.jobs.RestoreCommand;
+import io.holdfast.node.cli.keys.KeyCommand;
+import io.holdfast.node.cli.methods.MethodCommand;
+import io.holdfast.node.cli.monitoring.AlertCommand;
+import io.holdfast.node.cli.monitoring.HistoryCommand;
+import io.holdfast.node.cli.monitoring.ReportCommand;
+import io.holdfast.node.cli.monitoring.StatusCommand;
+import io.holdfast.node.cli.resources.ApplyCommand;
+import io.holdfast.node.cli.resources.ExportCommand;
+import io.holdfast.node.cli.resources.ResourceCommandFactory;
+import io.holdfast.node.cli.retention.ExpireCommand;
+import io.holdfast.node.cli.retention.GcCommand;
+import io.holdfast.node.cli.retention.HoldCommand;
+import io.holdfast.node.cli.retention.MarkCommand;
+import io.holdfast.node.cli.retention.RetentionCommand;
+import io.holdfast.node.cli.retention.UndeleteCommand;
+import io.holdfast.node.cli.spi.CommandProvider;
+import io.holdfast.node.cli.storage.StorageCommand;
+import io.holdfast.node.cli.storage.VerifyCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.ShortId;
+import io.holdfast.node.cli.support.Terminal;
+import io.holdfast.node.cli.support.Verbose;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
@@ -228,7 +295,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     }
 
     /** Runs a command in a command tree that the caller has built. */
-    static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
+    public static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
         line.registerConverter(UUID.class, HoldfastCommand::parseUuid);
         line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
         boolean json = Arrays.asList(args).contains("--json");
@@ -257,7 +324,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     }
 
     /** Builds the whole command tree, including commands from other jars. */
-    static CommandLine line() {
+    public static CommandLine line() {
         return buildCommandLine(Terminal::find, ALL_COMMANDS);
     }
 
@@ -265,7 +332,8 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
      * Builds only the part of the command tree that the arguments need, since building all of it takes longer than most
      * commands. If they name no command, the tree has just each command's name and description.
      */
-    static CommandLine buildCommandLine(Supplier<Optional<Terminal>> terminal, String... words) {
+    public static CommandLine buildCommandLine(
+            Supplier<Optional<Terminal>> terminal, String... words) {
         CommandLine line = new CommandLine(new HoldfastCommand(terminal));
         Optional<Class<?>> own = findCommand(COMMANDS, words, 0);
         Optional<Class<?>> within =

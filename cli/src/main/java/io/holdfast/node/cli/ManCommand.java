@@ -1,5 +1,8 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.NodeConfig;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,5 +1,7 @@
 package io.holdfast.node.cli;
 
+import io.holdfast.node.cli.spi.RecoveryReport;
+import io.holdfast.node.cli.support.CommandOutput;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 

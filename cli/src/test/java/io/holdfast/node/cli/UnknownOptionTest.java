@@ -2,6 +2,8 @@ package io.holdfast.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.ShortId;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;

@@ -1,8 +1,8 @@
 package io.holdfast.node.recovery;
 
 import io.holdfast.common.config.ConfigException;
-import io.holdfast.node.cli.RecoveryReport;
-import io.holdfast.node.cli.RecoveryRunner;
+import io.holdfast.node.cli.spi.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryRunner;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.node.jobs.JobPlanner;

@@ -2,7 +2,7 @@ package io.holdfast.node.recovery;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.SiteApi;
-import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.replication.state.ClusterState;

@@ -9,7 +9,7 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
 import io.holdfast.node.init.ClusterFolderLayout;

@@ -10,7 +10,7 @@ import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Sizes;
-import io.holdfast.node.cli.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.UnlockedDomainKeys;

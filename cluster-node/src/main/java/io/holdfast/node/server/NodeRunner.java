@@ -1,6 +1,6 @@
 package io.holdfast.node.server;
 
-import io.holdfast.node.cli.ServerRunner;
+import io.holdfast.node.cli.spi.ServerRunner;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.state.Timing;
 

@@ -3,7 +3,7 @@ package io.holdfast.node.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ClientKeys;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.OperatorContext;

@@ -7,7 +7,7 @@ import io.holdfast.catalog.CatalogFilter;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.EndedJobPieces;
 import io.holdfast.chunk.PieceHeader;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.ClusterFolderLayout;

@@ -5,7 +5,7 @@ import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.InProcessCli;
 import io.holdfast.drill.process.ProgramLauncher;
-import io.holdfast.node.cli.ExitCode;
+import io.holdfast.node.cli.support.ExitCode;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;

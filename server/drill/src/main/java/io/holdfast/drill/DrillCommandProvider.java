@@ -1,6 +1,6 @@
 package io.holdfast.drill;
 
-import io.holdfast.node.cli.CommandProvider;
+import io.holdfast.node.cli.spi.CommandProvider;
 import java.util.List;
 
 /** Adds {@code drill} to the {@code holdfast} command. */

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.Caller;
-import io.holdfast.node.cli.FilledCommandForm;
+import io.holdfast.node.cli.forms.FilledCommandForm;
 import io.holdfast.standard.Rights;
 import java.time.Duration;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.holdfast.node.console.actions;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.FilledCommandForm;
-import io.holdfast.node.cli.FormField;
-import io.holdfast.node.cli.TypedPassphrase;
+import io.holdfast.node.cli.forms.CommandFormSpec;
+import io.holdfast.node.cli.forms.FilledCommandForm;
+import io.holdfast.node.cli.forms.FormField;
+import io.holdfast.node.cli.support.TypedPassphrase;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;

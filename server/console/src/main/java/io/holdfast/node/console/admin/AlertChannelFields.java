@@ -1,7 +1,7 @@
 package io.holdfast.node.console.admin;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.cli.FormField;
+import io.holdfast.node.cli.forms.FormField;
 import io.holdfast.node.console.actions.CommandForm;
 import io.holdfast.standard.AlertResource.Via;
 import java.util.List;

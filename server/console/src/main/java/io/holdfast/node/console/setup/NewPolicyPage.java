@@ -1,8 +1,8 @@
 package io.holdfast.node.console.setup;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.cli.CommandFormSpec;
-import io.holdfast.node.cli.FilledCommandForm;
+import io.holdfast.node.cli.forms.CommandFormSpec;
+import io.holdfast.node.cli.forms.FilledCommandForm;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;

@@ -4,7 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.FilledCommandForm;
+import io.holdfast.node.cli.forms.FilledCommandForm;
 import io.holdfast.node.console.actions.CommandForm;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.FormatException;

@@ -7,7 +7,7 @@ import io.holdfast.node.api.Level;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.CommandFormSpec;
+import io.holdfast.node.cli.forms.CommandFormSpec;
 import io.holdfast.node.console.CommandRun;
 import io.holdfast.node.console.CommandRunner;
 import io.holdfast.node.console.ConsoleRequest;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
-import io.holdfast.node.cli.CommandFormSpec;
+import io.holdfast.node.cli.forms.CommandFormSpec;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.Rights;
 import java.util.HashMap;

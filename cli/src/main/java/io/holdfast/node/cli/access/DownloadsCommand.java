@@ -1,0 +1,104 @@
+package io.holdfast.node.cli.access;
+
+import io.holdfast.agent.orders.DownloadPermit;
+import io.holdfast.node.api.Level;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.ResourceLookup;
+import io.holdfast.standard.Resource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Signs or withdraws an administrator's consent to downloads. */
+@Command(
+        name = "downloads",
+        description = {
+            "Show, allow or forbid downloads in the console and the portal.",
+            "A download passes through the backup server unencrypted, so downloads are off until an administrator turns them on for a client."
+        },
+        footer = {
+            "",
+            "Example: holdfast downloads on db1 web1",
+            "         holdfast downloads off --all"
+        })
+public final class DownloadsCommand extends ApiCommand {
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "on|off",
+            description = "Default: show for which clients they are on.")
+    private @Nullable String state;
+
+    @Parameters(index = "1..*", paramLabel = "CLIENT", description = "Whose backups.")
+    private List<String> clients = List.of();
+
+    @Option(names = "--all", description = "All clients that exist now.")
+    private boolean allClients;
+
+    /** @param allowed the clients for which downloads are on */
+    record Downloads(List<String> allowed) {}
+
+    @Override
+    public int run(ClusterClient cluster, CommandOutput output) {
+        if (state != null) {
+            if (!List.of("on", "off").contains(state) || allClients != clients.isEmpty()) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "Expected on or off, and then either clients or --all.",
+                        "For example: holdfast downloads on db1");
+            }
+            for (ResourceView client :
+                    allClients
+                            ? fetchClients(cluster)
+                            : clients.stream()
+                                    .distinct()
+                                    .map(name ->
+                                            ResourceLookup.requireResource(
+                                                    cluster, Resource.Type.CLIENT, name))
+                                    .toList()) {
+                setConsent(cluster, client, state.equals("on"), output);
+            }
+        }
+        List<String> allowed =
+                fetchClients(cluster).stream()
+                        .filter(client -> DownloadPermit.consentOf(client.toResource()).isPresent())
+                        .map(ResourceView::name)
+                        .sorted()
+                        .toList();
+        output.result(
+                new Downloads(allowed),
+                allowed.isEmpty()
+                        ? "Downloads are off for all clients."
+                        : "Downloads are on for "
+                                + String.join(", ", allowed)
+                                + ". They pass through the backup server unencrypted.");
+        return ExitCode.DONE;
+    }
+
+    private static List<ResourceView> fetchClients(ClusterClient cluster) {
+        return cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+    }
+
+    private static void setConsent(
+            ClusterClient cluster, ResourceView client, boolean on, CommandOutput output) {
+        Resource old = client.toResource();
+        if (on || DownloadPermit.consentOf(old).isPresent()) {
+            ResourceView changed =
+                    ResourceView.of(
+                            old.withOptional(
+                                    DownloadPermit.CONSENT,
+                                    on ? DownloadPermit.consent(old.id(), cluster.identity()) : ""),
+                            client.version());
+            if (cluster.write(api -> api.putResource(changed)).level() != Level.PROTECTED) {
+                output.note("The change of " + client.name() + " is saved at one site only.");
+            }
+        }
+    }
+}

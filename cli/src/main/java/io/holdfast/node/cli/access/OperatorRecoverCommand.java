@@ -1,0 +1,173 @@
+package io.holdfast.node.cli.access;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.enrolment.OperatorRegistration;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.CommonOptions;
+import io.holdfast.node.cli.support.DomainKeySupport;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.RevokeSupport;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.EscrowedFiles;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.node.init.OperatorFolder;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.transport.auth.CertificateAuthority;
+import io.holdfast.transport.pki.MemberCredentials;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Creates an operator when all operator credentials are lost. */
+@Command(
+        name = "recover",
+        description = {
+            "Regain operator access with the passphrase, on a running node, when all contexts are lost.",
+            "While no site is active, the new operator cannot be registered and is valid for one day."
+        },
+        footer = {
+            "",
+            "Example: holdfast operator recover ada --config /srv/holdfast/nodes/d1/node.yml"
+        })
+final class OperatorRecoverCommand implements Callable<Integer> {
+    private static final Duration UNREGISTERED_VALIDITY = Duration.ofDays(1);
+
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "The name shown in the audit log.")
+    private String name = "";
+
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "The node's node.yml.")
+    private Path config = Path.of("");
+
+    @Option(
+            names = "--folder",
+            paramLabel = "DIR",
+            description = "For key and context. Default: ~/.config/holdfast.")
+    private Path folder = CommonOptions.defaultFolder();
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Option(names = "--json", description = "Print one JSON value on stdout.")
+    private boolean json;
+
+    private record Recovered(String operator, String context, String until, boolean listed) {}
+
+    @Override
+    public Integer call() throws Exception {
+        CommandOutput output =
+                new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            EmergencyAccess access = EmergencyAccess.open(config, passphrase);
+            try (ClusterClient cluster = access.connect(output::note)) {
+                recover(access, cluster, passphrase, output);
+            }
+            return ExitCode.DONE;
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    private void recover(
+            EmergencyAccess access, ClusterClient cluster, char[] passphrase, CommandOutput output)
+            throws IOException {
+        Instant begin =
+                RevokeSupport.fetchRevocations(cluster)
+                        .begin(
+                                PeerIdentity.OPERATOR + "/" + name,
+                                InstantSource.system().instant().minus(CertificateAuthority.EARLY));
+        MemberCredentials temporary =
+                access.memberCa()
+                        .enrol(
+                                PeerIdentity.OPERATOR,
+                                name,
+                                begin,
+                                UNREGISTERED_VALIDITY,
+                                List.of());
+        Path context =
+                OperatorFolder.fill(
+                        folder.toAbsolutePath().normalize(),
+                        cluster.context().name(),
+                        cluster.context().nodes(),
+                        name,
+                        temporary,
+                        EscrowedFiles.issuer(access.home()));
+        Path identity = OperatorContext.read(context).identity();
+        DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
+        for (ResourceView view :
+                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word()))) {
+            DomainKeyResource key = DomainKeyResource.of(view.toResource());
+            DomainEnrolmentKey.of(key.domain(), DomainKeySupport.unlock(key, keys)).save(identity);
+        }
+        MemberCredentials full =
+                access.memberCa()
+                        .enrol(
+                                PeerIdentity.OPERATOR,
+                                name,
+                                begin,
+                                ClusterFolderCreator.MEMBER_VALIDITY,
+                                List.of());
+        boolean listed = tryRegister(cluster, full, output);
+        if (listed) {
+            full.save(identity);
+        }
+        String until =
+                (listed ? full : temporary).chain().getFirst().getNotAfter().toInstant().toString();
+        output.result(
+                new Recovered(name, context.toString(), until, listed),
+                "You are operator "
+                        + name
+                        + " until "
+                        + until
+                        + (listed
+                                ? ". Revoke those whose folders are lost; see: holdfast operator list\n"
+                                : ". Repeat this command once a site is active, to keep access.\n")
+                        + CommonOptions.usageHint(context));
+    }
+
+    private boolean tryRegister(
+            ClusterClient cluster, MemberCredentials credentials, CommandOutput output) {
+        try {
+            var _ =
+                    OperatorRegistration.register(
+                            cluster,
+                            OperatorCommand.findOperator(cluster, name)
+                                    .map(ResourceView::id)
+                                    .orElseGet(JobCommandSupport::newId),
+                            name,
+                            credentials.chain().getFirst());
+            return true;
+        } catch (ApiException e) {
+            output.note("The cluster cannot register an operator now. " + e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,116 @@
+package io.holdfast.node.cli.browse;
+
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.node.api.PieceApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.cli.selection.BackupSelection;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.PagedPieceFetcher;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.ReadGrantInputs;
+import io.holdfast.standard.DomainKeyResource;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The backups of a running cluster. A node passes their frames on, still encrypted; no agent takes part. Thread-safe. */
+final class ClusterBackups implements BackupSource {
+    private final ClusterClient cluster;
+
+    /** @param cluster closed when this source is closed */
+    ClusterBackups(ClusterClient cluster) {
+        this.cluster = cluster;
+    }
+
+    @Override
+    public BackupSelection find(String text, @Nullable String at) {
+        return BackupSelection.find(cluster, text, at);
+    }
+
+    @Override
+    public List<PieceView> listBackups(@Nullable String client) {
+        return PagedPieceFetcher.stream(
+                        client,
+                        filter ->
+                                cluster.read(api ->
+                                        PagedPieceFetcher.fetchAvailable(
+                                                api, filter, cluster::note)))
+                .filter(BackupSelection::exists)
+                .toList();
+    }
+
+    @Override
+    public synchronized PieceHeader header(PieceView backup) throws IOException {
+        PieceHeader header =
+                PieceHeader.parse(
+                        Base64.getDecoder()
+                                .decode(
+                                        cluster.read(api -> api.sealedPiece(backup.piece()))
+                                                .header()));
+        if (!header.record().piece().equals(backup.piece())) {
+            throw new StoreException.Corrupt(
+                    "The node has sent the header of backup "
+                            + header.record().piece()
+                            + " for "
+                            + backup.piece());
+        }
+        return header;
+    }
+
+    @Override
+    public FrameSource frames(PieceView backup) {
+        return (ids, sink) -> {
+            for (int done = 0; done < ids.size(); ) {
+                List<ChunkId> some =
+                        ids.subList(done, Math.min(ids.size(), done + PieceApi.FrameRequest.MOST));
+                for (String frame : fetch(backup, some)) {
+                    sink.accept(ids.get(done++), Base64.getDecoder().decode(frame));
+                }
+            }
+        };
+    }
+
+    private synchronized List<String> fetch(PieceView backup, List<ChunkId> ids)
+            throws StoreException {
+        PieceApi.FrameRequest request =
+                new PieceApi.FrameRequest(
+                        backup.piece(),
+                        ids.stream().map(ChunkId::toString).collect(Collectors.joining(",")));
+        PieceApi.FrameList answer = cluster.poll(api -> api.frames(request));
+        if (answer.frames().isEmpty() || answer.frames().size() > ids.size()) {
+            throw new StoreException.Missing(String.valueOf(answer.damage()));
+        }
+        return answer.frames();
+    }
+
+    @Override
+    public synchronized RecoveryKey unlock(UUID domain, char[] passphrase)
+            throws IOException, WrongPassphrase {
+        List<DomainKeyResource> all = cluster.read(ReadGrantInputs::domains);
+        DomainKeyResource key =
+                all.stream()
+                        .filter(one -> one.domain().equals(domain))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.FAILED,
+                                        "The cluster shows no key of dedup domain " + domain + ".",
+                                        "Ask an administrator, or see: holdfast status."));
+        return DomainKeyOpener.of(all, passphrase).open(key).recoveryKey();
+    }
+
+    @Override
+    public void close() {
+        cluster.close();
+    }
+}

@@ -1,0 +1,320 @@
+package io.holdfast.node.cli.browse;
+
+import com.google.common.base.Splitter;
+import io.holdfast.agent.piece.FrameSource;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.chunk.RecoveryKey;
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.api.BackupLabel;
+import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.IdentifierView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Protection;
+import io.holdfast.node.cli.selection.BackupSelection;
+import io.holdfast.node.cli.spi.RecoveryRunner;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.StoreKeysFile;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.reader.StoreSet;
+import io.holdfast.standard.BucketLocation;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.DomainKeyResource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backups in bare stores. Marks and current client names come from the stores' copy of the cluster state, which needs the
+ * passphrase.
+ */
+final class StoreBackups implements BackupSource {
+    /** A conservative estimate of the heap needed per byte of stored cluster state. Commands run with a small heap. */
+    private static final int HEAP_PER_STATE_BYTE = 20;
+
+    private static final String LIST_BACKUPS_HINT = "See: holdfast backups --store DIR";
+
+    private final List<Path> folders = new ArrayList<>();
+    private final List<Path> tempFolders = new ArrayList<>();
+    private final List<String> damageReports = new ArrayList<>();
+    private final @Nullable Path mbr;
+    private final CommandOutput output;
+    private final StoreSet stores;
+    private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
+    private Function<CatalogRecord, RecoveryRunner.StoredFacts> factsLookup =
+            header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
+
+    /** @param mbr needed only for a store that has no keys of its own */
+    StoreBackups(
+            List<String> locations, BucketOptions bucket, @Nullable Path mbr, CommandOutput output)
+            throws IOException, InterruptedException {
+        this.mbr = mbr;
+        this.output = output;
+        try (CommandOutput.Progress progress = output.progress()) {
+            for (String store : locations) {
+                progress.show("Reading the indexes of " + store);
+                folders.add(
+                        BucketLocation.isLocation(store)
+                                ? fetchIndexes(bucket.settings(store))
+                                : findStoreFolder(store));
+            }
+            stores = new StoreSet(folders);
+            stores.backups(damageReports::add)
+                    .forEach(header -> headers.put(header.record().piece(), header));
+        } catch (IOException | RuntimeException e) {
+            deleteTemporary();
+            throw e;
+        }
+        damageReports.forEach(line -> output.note("Damage: " + line));
+    }
+
+    /** Returns the store at a path, which may also be a node's folder or its data folder. */
+    static Path findStoreFolder(String location) throws IOException {
+        Path folder = Path.of(location);
+        UnreadableFileExplainer.requireReadable(folder);
+        return Stream.of(folder, folder.resolve("store"), folder.resolve("data/store"))
+                .filter(candidate -> Files.isDirectory(candidate.resolve("packs")))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no store at " + location + ".",
+                                "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
+    }
+
+    /** Downloads a bucket's indexes to a temporary folder. Frames are still read from the bucket. */
+    private Path fetchIndexes(BucketSettings settings) throws IOException, InterruptedException {
+        Path folder = Files.createTempDirectory("holdfast-store-");
+        tempFolders.add(folder);
+        damageReports.addAll(
+                BucketRecovery.into(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
+                        .problems());
+        return folder;
+    }
+
+    /** Whether backups may be missing from {@link #all}. */
+    boolean isDamaged() {
+        return !damageReports.isEmpty();
+    }
+
+    List<PieceView> all() {
+        return headers.values().stream().map(header -> toView(header.record())).toList();
+    }
+
+    @Override
+    public void readClusterState(Optional<char[]> passphrase) {
+        passphrase
+                .flatMap(this::openClusterState)
+                .ifPresentOrElse(
+                        facts -> factsLookup = facts,
+                        () ->
+                                output.note(
+                                        "The store's cluster state is not read, so suspect and bad backups are not recognised."));
+    }
+
+    private Optional<Function<CatalogRecord, RecoveryRunner.StoredFacts>> openClusterState(
+            char[] passphrase) {
+        List<Path> readable = folders.stream().filter(StoreBackups::stateFitsInHeap).toList();
+        Optional<StoreKeysFile> keys =
+                readable.stream()
+                        .flatMap(folder -> StoreKeysFile.read(folder, _ -> {}).stream())
+                        .findFirst();
+        Optional<RecoveryRunner> runner = ServiceLoader.load(RecoveryRunner.class).findFirst();
+        if (keys.isEmpty() || runner.isEmpty()) {
+            return Optional.empty();
+        }
+        try (UnlockedMbr unlocked =
+                UnlockedMbr.open(
+                        keys.get().mbr(),
+                        readable.getFirst(),
+                        passphrase,
+                        InstantSource.system(),
+                        new SecureRandom())) {
+            return runner.get().backupFacts(unlocked, readable, output::note);
+        } catch (IOException | WrongPassphrase | RuntimeException e) {
+            return Optional.empty(); // backups must stay readable even if the cluster state is not
+        }
+    }
+
+    private static boolean stateFitsInHeap(Path store) {
+        long bytes = store.resolve("RECORD").toFile().length();
+        return bytes > 0 && bytes < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
+    }
+
+    private PieceView toView(CatalogRecord record) {
+        RecoveryRunner.StoredFacts stored = factsLookup.apply(record);
+        String state = stored.facts().isEnding() ? stored.facts().state() : BackupFacts.IN_STORE;
+        Map<String, String> fields = new TreeMap<>(record.optional());
+        fields.keySet().removeAll(List.of(BackupFacts.UNCONFIRMED, BackupMark.FIELD));
+        fields.putAll(stored.facts().fields());
+        fields.put(
+                BackupLabel.FIELD,
+                new BackupFacts(
+                                record.dataPiece(),
+                                record.type(),
+                                record.backupTimeMicros(),
+                                state,
+                                fields)
+                        .label()
+                        .word());
+        return new PieceView(
+                record.piece(),
+                record.client(),
+                stored.clientName(),
+                record.dataPiece(),
+                record.type(),
+                record.owner(),
+                new IdentifierView(record.location(), null, null, List.of()),
+                Moment.of(record.backupTimeMicros()),
+                null,
+                false,
+                record.sizeBytes(),
+                record.originCatalog(),
+                Protection.NOT_APPLICABLE,
+                null,
+                state,
+                List.of(),
+                fields);
+    }
+
+    /** The backups of the client with this name or id, newest first. @throws CliException when it has none */
+    @Override
+    public List<PieceView> listBackups(@Nullable String client) {
+        if (client == null) {
+            return all();
+        }
+        // A renamed client's backups have several names and one id.
+        Set<UUID> ids =
+                all().stream()
+                        .filter(backup -> belongsTo(backup, client))
+                        .map(PieceView::client)
+                        .collect(Collectors.toSet());
+        List<PieceView> own =
+                all().stream().filter(backup -> ids.contains(backup.client())).toList();
+        if (own.isEmpty()) {
+            throw notFound("of a client " + client);
+        }
+        return own;
+    }
+
+    private boolean belongsTo(PieceView backup, String client) {
+        return header(backup).record().clientName().equals(client)
+                || backup.clientName().equals(client)
+                || backup.client().toString().equals(client);
+    }
+
+    private static CliException notFound(String which) {
+        return new CliException(
+                ExitCode.FAILED, "The store has no backup " + which + ".", LIST_BACKUPS_HINT);
+    }
+
+    @Override
+    public BackupSelection find(String text, @Nullable String at) {
+        List<String> parts = Splitter.on(':').limit(2).splitToList(text);
+        String name = parts.getFirst();
+        String path = parts.size() == 1 ? "" : parts.getLast();
+        if (!BackupSelection.isIdPrefix(name)
+                || all().stream().anyMatch(backup -> belongsTo(backup, name))) {
+            try {
+                return BackupSelection.newest(
+                        name, listBackups(name).stream(), path, at, output::note);
+            } catch (CliException e) {
+                throw e.exitCode() == ExitCode.FAILED
+                        ? new CliException(
+                                ExitCode.FAILED, String.valueOf(e.getMessage()), LIST_BACKUPS_HINT)
+                        : e;
+            }
+        }
+        PieceView backup =
+                BackupSelection.findUniqueByPrefix(name, all().stream())
+                        .orElseThrow(() -> notFound(name + ", and no client of that name"));
+        return BackupSelection.ofExplicitId(backup, name, at).withPath(path);
+    }
+
+    @Override
+    public PieceHeader header(PieceView backup) {
+        return Objects.requireNonNull(headers.get(backup.piece()));
+    }
+
+    @Override
+    public FrameSource frames(PieceView backup) {
+        return stores;
+    }
+
+    @Override
+    public RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase {
+        for (Path folder : folders) {
+            Optional<StoreKeysFile> file = StoreKeysFile.read(folder, output::note);
+            Optional<byte[]> sealed = file.flatMap(keys -> keys.recoveryKey(domain));
+            if (sealed.isPresent()) {
+                return new DomainKeyOpener(file.flatMap(StoreKeysFile::keyring), passphrase)
+                        .recoveryKey(domain, sealed.get());
+            }
+        }
+        if (mbr == null) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "The store has no key of this backup: its file KEYS is missing, or no node newer than release 0.2 has opened it.",
+                    "Add --mbr FILE, a copy of any node's mbr.json.");
+        }
+        return keyFromClusterState(domain, mbr, passphrase);
+    }
+
+    private RecoveryKey keyFromClusterState(UUID domain, Path mbrFile, char[] passphrase)
+            throws IOException, WrongPassphrase {
+        try (UnlockedMbr keys =
+                UnlockedMbr.open(mbrFile, passphrase, InstantSource.system(), new SecureRandom())) {
+            RecoveryRunner runner =
+                    ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow();
+            for (Path folder : folders) {
+                for (DomainKeyResource key : runner.domainKeys(keys, folder, output::note)) {
+                    if (key.domain().equals(domain)) {
+                        return keys.open(key).recoveryKey();
+                    }
+                }
+            }
+        }
+        throw new CliException(
+                ExitCode.FAILED,
+                "The store has no key of this backup, neither in its file KEYS nor in RECORD.",
+                "Add another store of the cluster with --store.");
+    }
+
+    private void deleteTemporary() throws IOException {
+        for (Path folder : tempFolders) {
+            ClusterFolderLayout.delete(folder);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        stores.close();
+        deleteTemporary();
+    }
+}

@@ -1,0 +1,696 @@
+package io.holdfast.node.cli.clients;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.cli.enrolment.AgentEnroller;
+import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
+import io.holdfast.node.cli.enrolment.InvitationIssuer;
+import io.holdfast.node.cli.enrolment.InviteExpiryOption;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ConfirmationOptions;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.ResourceFieldOptions;
+import io.holdfast.node.cli.support.ResourceLookup;
+import io.holdfast.node.cli.support.RevokeSupport;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.tls.PeerIdentity;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.Stack;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Clients: the systems whose data is backed up. */
+@Command(
+        name = "client",
+        description = "Clients: the systems whose data is backed up.",
+        subcommands = {
+            ClientCommand.Add.class,
+            ClientCommand.Enrol.class,
+            ClientCommand.Revoke.class,
+            ClientCommand.Retire.class,
+            ClientRenameCommand.class,
+            ClientConfirmCommand.class,
+            ClientCommand.Listing.class
+        },
+        footer = {"", "Example: holdfast client list"})
+public final class ClientCommand {
+
+    private static final List<Site> BOTH_SITES = List.of(Site.LOCAL, Site.DR);
+
+    /** A client, with the keys that its agents are to get. */
+    record Keyed(ResourceView view, ClientKeys keys) {}
+
+    /** Fills in the defaults of a new client's fields. */
+    static Map<String, String> withDefaults(
+            Map<String, String> fields, String name, ClusterClient cluster) {
+        fields.putIfAbsent("address", name);
+        fields.putIfAbsent("owner", cluster.context().operator());
+        fields.putIfAbsent("group", ClusterFolderCreator.GROUP);
+        return fields;
+    }
+
+    /** Adds a client. */
+    @Command(
+            name = "add",
+            description = {
+                "Add a client, and print the join command to run on it, which downloads, enrols and starts the agent. Without --address, NAME is its host; the usual port is 3456.",
+                "With --address HOST:PORT, its agents' folders are written here instead, unless --invite is given."
+            },
+            footer = {
+                "",
+                "Example: holdfast client add db1 --source /etc --source /srv",
+                "         holdfast client add hr --source /srv --private",
+                "         holdfast client add ada-laptop --roaming --source /home/ada",
+                "         holdfast client add thermostat-7 --method settings",
+                "         holdfast client add --from hosts.csv --source /etc > lines.csv",
+                "         holdfast client add crit --address 10.10.11.22 \\",
+                "             --dr-address 10.50.4.22 --critical --source /home"
+            })
+    public static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Unique among clients.")
+        private String name = "";
+
+        @Option(
+                names = "--cluster-dir",
+                paramLabel = "DIR",
+                description = "The folder created by init. Default: from the context.")
+        private @Nullable Path clusterDir;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "First line: the passphrase that opens the data key. Needed for a private dedup domain, and where this"
+                                + " operator lacks the key.")
+        private @Nullable Path passphraseFile;
+
+        @Option(
+                names = "--invite",
+                description = "Print join commands, also with --address HOST:PORT.")
+        private boolean invite;
+
+        @Option(
+                names = "--private",
+                description =
+                        "Give it a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+        private boolean isPrivate;
+
+        @Option(
+                names = "--method",
+                paramLabel = "settings",
+                preprocessor = Device.class,
+                description =
+                        "Back up an appliance's settings and tag. Short for --source "
+                                + ClientResource.SETTINGS
+                                + ".")
+        @SuppressWarnings("UnusedVariable") // the preprocessor turns it into --source
+        private @Nullable String method;
+
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+
+        /** Reads {@code --method settings} as the source that it stands for. */
+        static final class Device implements IParameterPreprocessor {
+            @Override
+            public boolean preprocess(
+                    Stack<String> args,
+                    CommandSpec command,
+                    ArgSpec option,
+                    Map<String, Object> info) {
+                if (args.isEmpty() || !args.pop().equals("settings")) {
+                    throw new CommandLine.ParameterException(
+                            command.commandLine(),
+                            "--method takes 'settings'. Any other method is named by --source METHOD://NAME.");
+                }
+                args.push("--source=" + ClientResource.SETTINGS);
+                return true;
+            }
+        }
+
+        // Only with "help" does picocli let the required NAME and --source be left out.
+        @SuppressWarnings("deprecation")
+        @Option(
+                names = "--from",
+                paramLabel = "FILE",
+                help = true,
+                description =
+                        "Add all clients of a CSV file, instead of NAME. Its first line names the columns: name, and options without their dashes. An option that is given fills the empty cells.")
+        private @Nullable Path csvFile;
+
+        @Option(
+                names = "--dry-run",
+                description =
+                        "With --from: check the file and show its new clients, without adding them.")
+        private boolean dryRun;
+
+        private int addAll(Path file, ClusterClient cluster, CommandOutput output)
+                throws Exception {
+            if (!name.isEmpty()) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "NAME and --from cannot be combined.",
+                        "Use only one of them.");
+            }
+            if (isPrivate) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "--private is for one client, and --from adds many.",
+                        "Add them, then: holdfast client set NAME --private");
+            }
+            var importOptions =
+                    new ClientImport.Options(
+                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
+                            invite,
+                            dryRun,
+                            validity,
+                            clusterDir,
+                            passphraseFile);
+            return new ClientImport(cluster, output, importOptions).run(file);
+        }
+
+        /** Adds the client fields as options. Those with a default are optional. */
+        public static void addFields(CommandSpec command) {
+            ResourceFieldOptions.add(
+                    command,
+                    EditableResourceType.CLIENT,
+                    true,
+                    Set.of("address", "owner", "group"));
+        }
+
+        private static ClientResource clientFromOptions(
+                ClusterClient cluster, CommandSpec spec, String name, boolean isPrivate) {
+            Map<String, String> fields =
+                    withDefaults(
+                            ResourceFieldOptions.givenFields(spec, EditableResourceType.CLIENT),
+                            name,
+                            cluster);
+            if (isPrivate) {
+                DedupDomainAssigner.putPrivateKeyField(fields, name);
+            }
+            return ClientResource.of(
+                    ApplyPlan.change(
+                                    new ResourceYamlFile.Entry(
+                                            EditableResourceType.CLIENT, name, fields, "", 1),
+                                    Optional.empty(),
+                                    JobCommandSupport::newId)
+                            .orElseThrow()
+                            .resource()
+                            .toResource());
+        }
+
+        /** Builds a new client and its keys from the command's options. Saves nothing yet, except a private dedup domain's key. */
+        static Keyed prepareClient(
+                ClusterClient cluster,
+                CommandSpec spec,
+                String name,
+                boolean isPrivate,
+                @Nullable Path passphraseFile)
+                throws IOException {
+            requireValidName(name);
+            ClientResource client = clientFromOptions(cluster, spec, name, isPrivate);
+            String group = client.group();
+
+            List<ResourceView> others =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word()));
+            if (others.stream().anyMatch(r -> r.name().equals(name))) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Client " + name + " already exists.",
+                        "Choose another name. For a new join command: holdfast client enrol "
+                                + name);
+            }
+            others.forEach(other -> requireDistinctAddresses(client, other));
+            List<String> groups =
+                    cluster.read(api -> api.resources(Resource.Type.GROUP.word())).stream()
+                            .map(ResourceView::name)
+                            .sorted()
+                            .toList();
+            if (!groups.contains(group)) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "There is no group " + group + "; client " + name + " was not added.",
+                        groups.isEmpty()
+                                ? "No groups yet. A new cluster creates its default"
+                                        + " groups shortly after startup; try again in a moment."
+                                : "Groups: " + String.join(", ", groups) + ".");
+            }
+            DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
+            if (isPrivate) {
+                domains.createPrivateKey(name);
+            }
+            Resource key = domains.requireKey(client.domainKey());
+            UUID id = Uuid7.of(InstantSource.system().millis(), new SecureRandom());
+            Resource resource = client.toResource(id);
+            return new Keyed(
+                    ResourceView.of(resource, 0),
+                    AgentEnroller.createInitialKeys(cluster, resource, key, passphraseFile));
+        }
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws Exception {
+            if (csvFile != null) {
+                return addAll(csvFile, cluster, output);
+            }
+            if (dryRun) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "--dry-run needs --from; nothing was added.",
+                        "Name a CSV file with --from, or omit --dry-run.");
+            }
+            Keyed fresh = prepareClient(cluster, spec, name, isPrivate, passphraseFile);
+            ResourceView added = fresh.view();
+            ClientKeys keys = fresh.keys();
+            UUID id = added.id();
+            ClientResource client = ClientResource.of(added.toResource());
+            if (invite
+                    || Endpoint.parse(
+                                    ResourceFieldOptions.givenFields(
+                                                    spec, EditableResourceType.CLIENT)
+                                            .getOrDefault("address", name))
+                            .port()
+                            .isEmpty()) {
+                Saved<InvitationIssuer.Agents> invited =
+                        new InvitationIssuer(cluster, validity)
+                                .inviteAgents(added, keys, BOTH_SITES);
+                boolean lacksStandIn =
+                        client.drAddress().isEmpty()
+                                && !client.isAtNeitherSite()
+                                && !cluster.context().nodes(Site.DR).isEmpty();
+                output.printSaved(
+                        invited,
+                        "Client "
+                                + name
+                                + " is added. "
+                                + invited.result().text()
+                                + deviceHint(client)
+                                + (lacksStandIn
+                                        ? "After a failover, DR backs it up if it is still reachable, and else it is SUSPENDED. To prepare a stand-in (a replacement machine) at DR: holdfast client enrol "
+                                                + name
+                                                + " --dr-address HOST\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, added, keys);
+            Map<String, Object> result = new LinkedHashMap<>();
+            result.put("client", enrolled.stored().result());
+            result.put("agents", enrolled.folders().stream().map(Path::toString).toList());
+            StringBuilder text = new StringBuilder();
+            text.append("Client ").append(name).append(" is ").append(id).append(". ");
+            text.append(AgentEnroller.startInstructions(enrolled.folders()))
+                    .append(deviceHint(client));
+            if (client.drAddress().isEmpty() && !client.isAtNeitherSite()) {
+                text.append(
+                        "It has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.\n");
+            }
+            output.printSaved(enrolled.stored().with(result), text.toString());
+            return ExitCode.DONE;
+        }
+    }
+
+    private static String deviceHint(ClientResource client) {
+        return client.isDevice()
+                ? """
+                Say where its settings and its tag are, in the file data/settings.json of its agent, as in:
+                  {"folder": "/etc/thermostat", "tag": "Acme xyz, South"}
+                """
+                : "";
+    }
+
+    /** Two agents cannot listen at one address; a retired client's is free. */
+    private static void requireDistinctAddresses(ClientResource added, ResourceView stored) {
+        ClientResource other = ClientResource.of(stored.toResource());
+        Set<Endpoint> taken = new LinkedHashSet<>(addresses(other));
+        taken.retainAll(addresses(added));
+        if (!other.retired() && !taken.isEmpty()) {
+            throw new CliException(
+                    ExitCode.FAILED,
+                    "Address "
+                            + taken.iterator().next()
+                            + " is already used by client "
+                            + other.name()
+                            + "; "
+                            + added.name()
+                            + " was not added.",
+                    "Give each agent an address of its own; see: holdfast client list.");
+        }
+    }
+
+    private static List<Endpoint> addresses(ClientResource client) {
+        return Stream.concat(Stream.of(client.address()), client.drAddress().stream()).toList();
+    }
+
+    /** Re-enrols a client's agents. */
+    @Command(
+            name = "enrol",
+            description = {
+                "Issue new join commands and a new secret for a client, after a revocation or an expired invitation. The old keys stay valid unless revoked.",
+                "With --site or --dr-address: for one agent only; the other is unaffected."
+            },
+            footer = {
+                "",
+                "Example: holdfast client enrol crit --passphrase-file passphrase.txt",
+                "         holdfast client enrol db1 --dr-address db1.dr.example"
+            })
+    static final class Enrol extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Option(
+                names = "--cluster-dir",
+                paramLabel = "DIR",
+                description = "Where the folders are made. Default: from the context.")
+        private @Nullable Path clusterDir;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase that opens the data key. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Option(
+                names = "--site",
+                paramLabel = "SITE",
+                description = "Only its agent at local, or at dr.")
+        private @Nullable String site;
+
+        @Option(
+                names = "--dr-address",
+                paramLabel = "HOST[:PORT]",
+                description = "Add a stand-in (its replacement at DR) at this address.")
+        private @Nullable String drAddress;
+
+        @Option(
+                names = "--folder",
+                description =
+                        "Write the folders of all its agents here, instead of printing join commands.")
+        private boolean writeFolders;
+
+        @Mixin private InviteExpiryOption validity = new InviteExpiryOption();
+
+        /** Returns the single site that the options select; empty for both. */
+        private Optional<Site> selectedSite(ClusterClient cluster, Resource client) {
+            if (site == null && drAddress == null) {
+                return Optional.empty();
+            }
+            Site one = site == null ? Site.DR : Site.ofWord(site);
+            if (writeFolders || one == Site.WITNESS || (one == Site.LOCAL && drAddress != null)) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "These options cannot be combined.",
+                        "Give one of --site local, --site dr, --dr-address and --folder.");
+            }
+            if (one == Site.DR && ClientResource.of(client).drAddress().isEmpty()) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "Client " + client.name() + " has no address at DR.",
+                        "Give it one with --dr-address.");
+            }
+            if (RevokeSupport.isRevoked(cluster, client)) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Client " + client.name() + " was revoked: its secret may be compromised.",
+                        "Give all its agents a new one: holdfast client enrol " + client.name());
+            }
+            return Optional.of(one);
+        }
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws Exception {
+            ResourceView read = ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
+            if (drAddress != null) {
+                read = read.with("drAddress", EditableResourceType.withAgentPort(drAddress));
+            }
+            Resource client = read.toResource();
+
+            Optional<Site> only = selectedSite(cluster, client);
+            ClientKeys keys =
+                    AgentEnroller.keysFromPassphrase(
+                            cluster, client, passphraseFile, only.isEmpty());
+            if (!writeFolders) {
+                Saved<InvitationIssuer.Agents> invited =
+                        new InvitationIssuer(cluster, validity)
+                                .inviteAgents(read, keys, only.map(List::of).orElse(BOTH_SITES));
+                output.printSaved(
+                        invited,
+                        invited.result().text()
+                                + (invited.result().join().size() > 1
+                                        ? "Run both: an agent with the old secret cannot read what the other backs up with the new one.\n"
+                                        : ""));
+                return ExitCode.DONE;
+            }
+            AgentEnroller.Enrolled enrolled = AgentEnroller.enrol(cluster, clusterDir, read, keys);
+            output.printSaved(
+                    enrolled.stored()
+                            .with(enrolled.folders().stream().map(Path::toString).toList()),
+                    "Client "
+                            + client.name()
+                            + " is re-enrolled. "
+                            + AgentEnroller.startInstructions(enrolled.folders()));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Revokes a client's certificates. */
+    @Command(
+            name = "revoke",
+            description =
+                    "Refuse a client's agents from now on, at both sites, within seconds. Its"
+                            + " backups stay, and can be restored to another client.",
+            footer = {"", "Example: holdfast client revoke laptop7 --reason stolen"})
+    static final class Revoke extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            ResourceView client =
+                    ResourceLookup.requireResource(cluster, Resource.Type.CLIENT, name);
+            return RevokeSupport.confirmAndRevoke(
+                    cluster,
+                    output,
+                    confirmation,
+                    List.of(PeerIdentity.AGENT + "/" + client.id()),
+                    "Client " + client.name(),
+                    "holdfast client enrol " + client.name());
+        }
+    }
+
+    /** Stops backing up a client. */
+    @Command(
+            name = "retire",
+            description =
+                    "Stop backing up a client. Its backups can be restored until they expire.",
+            footer = {"", "Example: holdfast client retire laptop7"})
+    static final class Retire extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "CLIENT", description = "Its name or id.")
+        private String name = "";
+
+        @Option(names = "--undo", description = "Resume its backups.")
+        private boolean undo;
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            ResourceView old =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .filter(r -> r.name().equals(name) || r.id().toString().equals(name))
+                            .findFirst()
+                            .orElseThrow(() -> ResourceLookup.notFound(Resource.Type.CLIENT, name));
+            ResourceView changed = undo ? old.without("retired") : old.with("retired", "true");
+            Saved<ResourceView> stored = cluster.write(api -> api.putResource(changed));
+            output.printSaved(
+                    stored,
+                    "Client "
+                            + old.name()
+                            + (undo
+                                    ? " is backed up again."
+                                    : " is retired. Its backups can be restored until they"
+                                            + " expire."));
+            return ExitCode.DONE;
+        }
+    }
+
+    /**
+     * One row of the listing: a client's resource and backup status.
+     *
+     * @param idle why no backup is scheduled
+     */
+    private record Listed(
+            @JsonUnwrapped ResourceView client,
+            @Nullable Moment lastBackup,
+            @Nullable Moment nextBackup,
+            @Nullable String idle,
+            ClientView.@Nullable Rpo rpo,
+            ClientView.@Nullable Rto rto,
+            ClientView.@Nullable Quota quota,
+            boolean revoked,
+            @Nullable Boolean connected,
+            @Nullable List<ClientView.Wal> wal,
+            @Nullable String refused) {
+        ClientView view() {
+            return new ClientView(
+                    client.id(),
+                    client.name(),
+                    lastBackup,
+                    nextBackup,
+                    idle,
+                    rpo,
+                    rto,
+                    quota,
+                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked),
+                    connected,
+                    wal,
+                    refused);
+        }
+
+        static Listed of(ResourceView client, Optional<ClientView> backups) {
+            return new Listed(
+                    client,
+                    backups.map(ClientView::lastBackup).orElse(null),
+                    backups.map(ClientView::nextBackup).orElse(null),
+                    backups.map(ClientView::idle).orElse(null),
+                    backups.map(ClientView::rpo).orElse(null),
+                    backups.map(ClientView::rto).orElse(null),
+                    backups.map(ClientView::quota).orElse(null),
+                    backups.map(ClientView::facts).filter(ClientView.Facts::revoked).isPresent(),
+                    backups.map(ClientView::connected).orElse(null),
+                    backups.map(ClientView::wal).orElse(null),
+                    backups.map(ClientView::refused).orElse(null));
+        }
+    }
+
+    /** Formats the RPO target and the current exposure: {@code 3h, now 25 m}. */
+    public static String formatRpo(ClientView.Rpo rpo) {
+        return rpo.target()
+                + (rpo.held() ? ", now " : " MISSED, now ")
+                + CliFormat.seconds(rpo.seconds())
+                + (rpo.problem() == null ? "" : ": " + rpo.problem());
+    }
+
+    /** Formats the RTO target and the measured restore time: {@code 1h, takes 12 m}. */
+    public static String formatRto(ClientView.Rto rto) {
+        return rto.target()
+                + (rto.seconds() == null
+                        ? ", not measured"
+                        : (Boolean.TRUE.equals(rto.held()) ? ", takes " : " MISSED, takes ")
+                                + CliFormat.seconds(rto.seconds()));
+    }
+
+    /** Lists clients. */
+    @Command(
+            name = "list",
+            description = "List the clients with their last good and next scheduled backup.",
+            footer = {"", "Example: holdfast client list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            List<ClientView> all = cluster.read(api -> api.clients());
+            if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
+                output.result(all, formatTable(all));
+                return ExitCode.DONE;
+            }
+            Map<UUID, ClientView> backups = new HashMap<>();
+            all.forEach(c -> backups.put(c.id(), c));
+            List<Listed> clients =
+                    cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                            .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
+                            .toList();
+            output.result(
+                    clients,
+                    output.isJson()
+                            ? ""
+                            : formatTable(clients.stream().map(Listed::view).toList()));
+            return ExitCode.DONE;
+        }
+
+        private static String rpoCell(ClientView client) {
+            String cell =
+                    Stream.concat(
+                                    Stream.ofNullable(client.rpo()).map(ClientCommand::formatRpo),
+                                    client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
+                            .collect(Collectors.joining("; "));
+            return cell.isEmpty() ? "-" : cell;
+        }
+
+        private static String formatTable(List<ClientView> clients) {
+            CliFormat.Table table =
+                    new CliFormat.Table(
+                            "CLIENT",
+                            "LAST BACKUP",
+                            "NEXT BACKUP",
+                            "RPO",
+                            "RTO",
+                            "GROUP",
+                            "SOURCE",
+                            "ADDRESS",
+                            "DR ADDRESS",
+                            "CATEGORY",
+                            "OWNER");
+            for (ClientView listed : clients) {
+                ClientView.Facts client = Objects.requireNonNull(listed.facts());
+                table.row(
+                        listed.name() + (client.revoked() ? " (revoked)" : ""),
+                        listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),
+                        listed.nextBackup() == null ? "none" : CliFormat.time(listed.nextBackup()),
+                        rpoCell(listed),
+                        listed.rto() == null ? "-" : formatRto(listed.rto()),
+                        client.group(),
+                        client.sources(),
+                        listed.connected() == null ? client.address() : listed.roamingWords(),
+                        Objects.requireNonNullElse(client.drAddress(), "-"),
+                        client.critical() ? "critical" : "non-critical",
+                        client.owner());
+            }
+            return table.isEmpty()
+                    ? "No clients yet. Add one: holdfast client add --help"
+                    : table.toString();
+        }
+    }
+
+    static void requireValidName(String name) {
+        if (!name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}")) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "'" + name + "' is not a valid client name: it is used as a folder name.",
+                    "Use letters, digits, '.', '_' and '-', at most 63.");
+        }
+    }
+}

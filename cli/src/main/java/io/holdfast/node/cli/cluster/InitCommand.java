@@ -1,0 +1,257 @@
+package io.holdfast.node.cli.cluster;
+
+import io.holdfast.node.cli.enrolment.JoinCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.init.AccountToken;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Creates a cluster's files. */
+@Command(
+        name = "init",
+        description =
+                "Create a cluster. Writes certificates, the Master Backup Record (MBR), each node's folder and an operator context.",
+        footer = {
+            "",
+            "Example: holdfast init /srv/holdfast --name acme --local backup1.acme.example",
+            "Two sites at once: --dr backup2.dr.example; or later: holdfast site add",
+            "With a witness: --profile p3-small --witness 10.90.0.9",
+            "Without --local and --dr: a test cluster on loopback addresses."
+        })
+public final class InitCommand implements Callable<Integer> {
+    @Spec CommandSpec spec = CommandSpec.create();
+
+    @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty folder.")
+    private Path folder = Path.of("");
+
+    @Option(names = "--name", required = true, description = "The cluster's name.")
+    private String name = "";
+
+    @Option(
+            names = "--profile",
+            description = {
+                "Nodes per site: one (p2-small) or three (p2); with a witness, one (p3-small) or two (p3).",
+                "A witness is a small server at a third site; it lets DR take over automatically.",
+                "Default: p2-small; with --local and without --dr: one-site."
+            })
+    private String profile = "";
+
+    @Option(
+            names = "--local",
+            split = ",",
+            paramLabel = "HOST",
+            description =
+                    "Hosts of the local (primary) site; the first serves catalog and storage.")
+    private List<String> local = List.of();
+
+    @Option(
+            names = "--dr",
+            split = ",",
+            paramLabel = "HOST",
+            description = "Hosts of the DR site; the first serves catalog and storage.")
+    private List<String> dr = List.of();
+
+    @Option(
+            names = "--witness",
+            paramLabel = "HOST",
+            description = "Host of the witness, with p3 and p3-small.")
+    private @Nullable String witness;
+
+    @Option(
+            names = "--storage-port",
+            defaultValue = "6543",
+            paramLabel = "PORT",
+            description = "Port of the local storage media agent. Default: ${DEFAULT-VALUE}.")
+    private int storagePort;
+
+    @Option(
+            names = "--dr-storage-port",
+            defaultValue = "3456",
+            paramLabel = "PORT",
+            description = "Port of the DR storage media agent. Default: ${DEFAULT-VALUE}.")
+    private int drStoragePort;
+
+    @Option(
+            names = "--device",
+            paramLabel = "IP",
+            description = "Address of the local site's backup target. Default: its host.")
+    private @Nullable String device;
+
+    @Option(
+            names = "--dr-device",
+            paramLabel = "IP",
+            description = "Address of the DR site's backup target. Default: its host.")
+    private @Nullable String drDevice;
+
+    @Option(
+            names = "--schedule",
+            paramLabel = "CRON",
+            defaultValue = "0 1 * * *",
+            description = "When scheduled backups start, in UTC. Default: ${DEFAULT-VALUE}.")
+    private String cron = "";
+
+    @Option(
+            names = "--operator",
+            defaultValue = "operator",
+            description = "Name in the operator's certificate. Default: ${DEFAULT-VALUE}.")
+    private String operator = "";
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "First line: the passphrase that opens the data key. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Option(names = "--json", description = "Print one JSON value on stdout.")
+    private boolean json;
+
+    static void requireNoPorts(String option, List<String> hosts, String portOption) {
+        for (String host : hosts) {
+            if (host.matches("[^:]*:[0-9]+|\\[.*\\]:[0-9]+")) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        option + " takes a host without a port, and " + host + " has one.",
+                        portOption.isEmpty()
+                                ? "Omit the port."
+                                : "Omit it; the storage's port is given by " + portOption + ".");
+            }
+        }
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        boolean example = local.isEmpty();
+        if (example && !dr.isEmpty()) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--dr requires --local: site local has no hosts.",
+                    "Name both sites' hosts; or neither, for a cluster on this machine alone.");
+        }
+        if (profile.isEmpty()) {
+            profile = !example && dr.isEmpty() ? Mbr.ONE_SITE : "p2-small";
+        }
+        if (!example && dr.isEmpty() && !profile.equals(Mbr.ONE_SITE)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "This profile requires --dr: site DR has no hosts.",
+                    "Name its hosts; or omit --profile, to begin with one site.");
+        }
+        requireNoPorts("--local", local, "--storage-port");
+        requireNoPorts("--dr", dr, "--dr-storage-port");
+        requireNoPorts("--witness", witness == null ? List.of() : List.of(witness), "");
+        List<String> localHosts = example ? ClusterPlan.exampleHosts(profile, Site.LOCAL) : local;
+        List<String> drHosts = example ? ClusterPlan.exampleHosts(profile, Site.DR) : dr;
+        ClusterPlan plan =
+                new ClusterPlan(
+                        name,
+                        profile,
+                        localHosts,
+                        drHosts,
+                        storagePort,
+                        drStoragePort,
+                        device != null ? device : example ? "127.10.11.45" : localHosts.get(0),
+                        drDevice != null ? drDevice : drHosts.isEmpty() ? "" : drHosts.get(0),
+                        cron,
+                        witness != null
+                                ? Optional.of(witness)
+                                : example
+                                        ? ClusterPlan.exampleHosts(profile, Site.WITNESS).stream()
+                                                .findFirst()
+                                        : Optional.empty());
+        char[] passphrase = PassphraseReader.read(passphraseFile, true);
+        if (passphraseFile != null
+                && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile)).isPresent()) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            passphraseFile
+                                    + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
+        }
+        ClusterFolderCreator init =
+                new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
+        AccountToken first = init.inviteFirstUser();
+        Mbr mbr;
+        try {
+            mbr = init.create(folder, plan, operator, passphrase);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+        Path context = ClusterFolderLayout.context(folder).toAbsolutePath().normalize();
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("cluster", mbr.cluster());
+        result.put("name", mbr.name());
+        result.put("profile", mbr.profile());
+        result.put("epoch", mbr.epoch().toString());
+        result.put("lineage", mbr.lineage());
+        result.put("context", context.toString());
+        String link = first.link(mbr.nodes(Site.LOCAL).getFirst().rest());
+        result.put("user", ClusterFolderCreator.firstUser(operator));
+        result.put("link", link);
+        StringBuilder text = new StringBuilder();
+        text.append("Cluster ").append(mbr.name()).append(' ').append(mbr.cluster());
+        text.append(" is written to ").append(folder).append("\n\n");
+        CliFormat.Table table = new CliFormat.Table("NODE", "SITE", "ADDRESS", "START WITH");
+        for (Site site : Site.values()) {
+            for (NodeAddress node : mbr.nodes(site)) {
+                Path config = folder.resolve("nodes").resolve(node.id()).resolve("node.yml");
+                table.row(
+                        node.id(),
+                        site.word(),
+                        node.host(),
+                        JoinCommand.usesSystemd(folder)
+                                ? "systemctl enable --now holdfast-server@" + node.id()
+                                : "holdfast server --config " + config);
+            }
+        }
+        text.append(table);
+        if (!mbr.has(Site.DR)) {
+            text.append(
+                    "\nWith one site, backups are UNPROTECTED. Later: holdfast site add dr --host HOST\n");
+        }
+        text.append(
+                "\nOnce the nodes run, choose the password of user %s in a browser. This link works once, within %d hours; keep it secret:\n  %s\n"
+                        .formatted(
+                                ClusterFolderCreator.firstUser(operator),
+                                ClusterFolderCreator.FIRST_LINK.toHours(),
+                                link));
+        text.append("\nThen: export HOLDFAST_CONTEXT=").append(context);
+        text.append("\nMove offline: ").append(ClusterFolderLayout.rootAuthority(folder));
+        text.append(", to a safe place, and delete it here: daily operation does not need it.");
+        text.append(
+                "\nKeep safe: the passphrase. It decrypts every backup, and cannot be recovered.\n");
+        text.append("Keep off-site, away from the passphrase: a copy of ")
+                .append(
+                        ClusterFolderLayout.node(folder, mbr.nodes(Site.LOCAL).getFirst().id())
+                                .resolve("mbr.json"))
+                .append(
+                        " (the Master Backup Record). With the passphrase and one site's backup data, it recovers the cluster. Copy it after the node's first start, which adds the keys, and again when sites or passphrases change.\n");
+        new CommandOutput(spec.commandLine().getOut(), spec.commandLine().getErr(), json)
+                .result(result, text.toString());
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,475 @@
+package io.holdfast.node.cli.cluster;
+
+import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.common.BindAddressChooser;
+import io.holdfast.common.InputFiles;
+import io.holdfast.common.UnreadableFileExplainer;
+import io.holdfast.node.cli.spi.RecoveryReport;
+import io.holdfast.node.cli.spi.RecoveryRunner;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ConfirmationOptions;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.config.MbrNodeBootstrap;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeStoreBinding;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.StoreKeysFile;
+import io.holdfast.node.init.UnlockedMbr;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The commands that work on a node's own files or the MBR, without a running cluster or an operator's context. */
+public final class RecoveryCommands {
+    private RecoveryCommands() {}
+
+    /** Returns {@code --host} in canonical form, after checking that it can refer to this machine. */
+    private static String requireLocalHost(String given) {
+        InitCommand.requireNoPorts("--host", List.of(given), "");
+        Endpoint named = Endpoint.ofHost(given);
+        InetSocketAddress at = new InetSocketAddress(named.host(), 0);
+        // A name may resolve to the external address of a NAT.
+        if (at.isUnresolved()
+                || at.getAddress().isAnyLocalAddress()
+                || !MbrNodeBootstrap.canBind(BindAddressChooser.host(named.host()))) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    given + " is not a name or address of this machine; nothing was done.",
+                    "Give it that address, or make the name resolve, first.");
+        }
+        return named.host();
+    }
+
+    /** Base class that loads the {@link RecoveryRunner} and prints its report. */
+    abstract static class Offline implements Callable<Integer> {
+        @Spec CommandSpec spec = CommandSpec.create();
+
+        @Option(names = "--json", description = "Print one JSON value on stdout.")
+        private boolean json;
+
+        @Override
+        public final Integer call() throws Exception {
+            CommandOutput output =
+                    new CommandOutput(
+                            spec.commandLine().getOut(), spec.commandLine().getErr(), json);
+            RecoveryReport report;
+            try (CommandOutput.Progress progress = output.progress()) {
+                report = new RecoveryReport(progress::show);
+                run(
+                        ServiceLoader.load(RecoveryRunner.class).findFirst().orElseThrow(),
+                        report,
+                        output);
+            }
+            report.print(output);
+            return report.isClean() ? ExitCode.DONE : exitCodeOnProblems();
+        }
+
+        abstract void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception;
+
+        int exitCodeOnProblems() {
+            return ExitCode.INCOMPLETE;
+        }
+    }
+
+    /** The options that locate and unlock the MBR. */
+    static final class MbrOptions {
+        @Option(
+                names = "--mbr",
+                paramLabel = "FILE",
+                description =
+                        "A copy of mbr.json, of any node; it may be old, but not older than the last key rotation. Default: the one in the store.")
+        private @Nullable Path mbrFile;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        /** @param store the store that the command will read; rejected up front if it has format 1 */
+        UnlockedMbr open(@Nullable Path store) throws IOException {
+            if (store != null) {
+                LegacyStoreDetector.refuse(store);
+            }
+            Path from;
+            String text;
+            if (mbrFile != null) {
+                UnlockedMbr.requireKeys(mbrFile);
+                from = mbrFile;
+                text = TextFiles.decode(InputFiles.read(mbrFile));
+            } else if (store != null) {
+                from = StoreKeysFile.copies(store).getFirst();
+                text = readMbrFromStore(store);
+            } else {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "Missing --mbr FILE or --store DIR.",
+                        "Name a copy of any node's mbr.json, or a store, which carries one.");
+            }
+            return unlock(text, from, passphraseFile);
+        }
+
+        static UnlockedMbr unlock(String text, Path from, @Nullable Path passphraseFile)
+                throws IOException {
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
+            try {
+                return UnlockedMbr.open(
+                        text, from, passphrase, InstantSource.system(), new SecureRandom());
+            } catch (WrongPassphrase e) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "The passphrase does not open the keys in " + from + "; nothing was done.",
+                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr.");
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+
+        private static String readMbrFromStore(Path store) {
+            StringJoiner why = new StringJoiner(" ").add("The store " + store + " carries no MBR.");
+            return StoreKeysFile.read(store, why::add)
+                    .map(StoreKeysFile::mbr)
+                    .orElseThrow(() ->
+                            new CliException(
+                                    ExitCode.USAGE,
+                                    why.toString(),
+                                    "Add --mbr FILE, a copy of any node's mbr.json."));
+        }
+    }
+
+    /** Rebuilds a lost node on this machine. */
+    @Command(
+            name = "recover",
+            description = {
+                "Rebuild a lost node on this machine from the Master Backup Record (MBR) and the passphrase.",
+                "",
+                "It needs the lost node's address or host name, or --host, and either other nodes that"
+                        + " run, or a store. It writes the folders of the node and of an operator, and"
+                        + " says how to start. Exit code 6: recovered, but with problems that are listed."
+            },
+            footer = {
+                "",
+                "Example: holdfast recover --mbr /mnt/usb/mbr.json",
+                "         holdfast recover --store /mnt/old/store",
+                "         holdfast recover --mbr /mnt/usb/mbr.json --node l1 --host backup7.acme.example"
+            })
+    public static final class Recover extends Offline {
+        @Mixin private MbrOptions mbrOptions = new MbrOptions();
+
+        @Option(
+                names = "--dir",
+                paramLabel = "DIR",
+                defaultValue = "/srv/holdfast",
+                description = "Where nodes/ID and operator are made. Default: ${DEFAULT-VALUE}.")
+        private Path folder = Path.of("");
+
+        @Option(
+                names = "--store",
+                paramLabel = "DIR",
+                description =
+                        "A store that has survived, of either site; it becomes this node's."
+                                + " Default: nodes/ID/data/store, if one is there.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--node",
+                paramLabel = "ID",
+                description = "Which node this machine is. Default: the one whose address it has.")
+        private @Nullable String node;
+
+        @Option(
+                names = "--host",
+                paramLabel = "HOST",
+                description =
+                        "This machine's name or address, if it is not the lost node's: the node moves here.")
+        private @Nullable String host;
+
+        @Option(
+                names = "--operator",
+                paramLabel = "NAME",
+                defaultValue = "recovery",
+                description = "Name of the operator to create. Default: ${DEFAULT-VALUE}.")
+        private String operator = "";
+
+        @Option(
+                names = "--lost",
+                paramLabel = "NODE",
+                description =
+                        "Another node of this site that is permanently lost; may be repeated.")
+        private Set<String> lostNodes = new TreeSet<>();
+
+        @Option(
+                names = "--above",
+                paramLabel = "EPOCH",
+                description =
+                        "Continue above this epoch (failover counter). Needed if"
+                                + " the store is a copy from before an earlier recovery.")
+        private @Nullable String aboveEpoch;
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception {
+            RecoveryRunner.Request request =
+                    new RecoveryRunner.Request(
+                            folder.toAbsolutePath().normalize(),
+                            Optional.ofNullable(store),
+                            Optional.ofNullable(node),
+                            operator,
+                            confirmation.reason(),
+                            lostNodes,
+                            Optional.ofNullable(aboveEpoch).map(Epoch::parse),
+                            Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost));
+            try (UnlockedMbr mbr = mbrOptions.open(store)) {
+                runner.recover(
+                        mbr,
+                        request,
+                        what -> {
+                            report.progress("");
+                            confirmation.require(mbr.mbr().name(), what, output);
+                        },
+                        report);
+            }
+        }
+    }
+
+    /** Changes a node's address or host name. */
+    @Command(
+            name = "move",
+            description = {
+                "Give a node another IP address or host name. It keeps its backups, keys and settings.",
+                "Run it on the node's machine, which has the new address, with the node stopped. With two"
+                        + " sites, the other one must be active. It needs the passphrase, and may be repeated."
+                        + " Each site must have one node, and there must be no witness."
+            },
+            footer = {"", "Example: holdfast node move l1 --host backup7.acme.example"})
+    static final class MoveNode extends Offline {
+        @Parameters(index = "0", paramLabel = "NODE", description = "Its id, such as l1.")
+        private String node = "";
+
+        @Option(
+                names = "--host",
+                required = true,
+                paramLabel = "HOST",
+                description = "Name or address by which all machines will reach it.")
+        private String host = "";
+
+        @Option(
+                names = "--dir",
+                paramLabel = "DIR",
+                defaultValue = "/srv/holdfast",
+                description = "The folder that has nodes/ID. Default: ${DEFAULT-VALUE}.")
+        private Path folder = Path.of("");
+
+        @Option(
+                names = "--config",
+                paramLabel = "FILE",
+                description = "The node's node.yml, if it is not below --dir.")
+        private @Nullable Path configFile;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception {
+            String to = requireLocalHost(host);
+            Path yaml =
+                    configFile != null
+                            ? configFile
+                            : ClusterFolderLayout.node(folder, node).resolve("node.yml");
+            UnreadableFileExplainer.requireReadable(yaml);
+            NodeConfig config = Files.isRegularFile(yaml) ? NodeConfig.load(yaml) : null;
+            if (config == null || !config.node().equals(node)) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "There is no configuration of node " + node + " at " + yaml + ".",
+                        "Run this on the node's machine, or name its node.yml with --config. If its folder is lost: holdfast recover --help");
+            }
+            UnlockedMbr.requireKeys(config.mbr());
+            String text = TextFiles.decode(InputFiles.read(config.mbr()));
+            try (UnlockedMbr mbr = MbrOptions.unlock(text, config.mbr(), passphraseFile)) {
+                runner.moveNode(mbr, config, to, report);
+            }
+        }
+    }
+
+    /** Proves that a recovery would work. */
+    @Command(
+            name = "verify-mbr",
+            description = {
+                "Test in a sandbox that a Master Backup Record (MBR) and passphrase can recover the cluster.",
+                "",
+                "It runs on any machine, beside production, and only reads. With"
+                        + " --store it proves a recovery from that store alone; without, from"
+                        + " the nodes that run. Exit code 1: the recovery would be incomplete."
+            },
+            footer = {
+                "",
+                "Example: holdfast verify-mbr --mbr /mnt/usb/mbr.json --store /srv/holdfast/nodes/l1/data/store"
+            })
+    public static final class VerifyMbr extends Offline {
+        @Mixin private MbrOptions mbrOptions = new MbrOptions();
+
+        @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--pieces",
+                paramLabel = "N",
+                defaultValue = "1",
+                description =
+                        "How many of its newest backups are read in full. Default: ${DEFAULT-VALUE}.")
+        private int sampleCount;
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception {
+            if (sampleCount < 0) {
+                throw new CliException(
+                        ExitCode.USAGE, "--pieces is " + sampleCount + ".", "Give 0 or more.");
+            }
+            try (UnlockedMbr mbr = mbrOptions.open(store)) {
+                runner.verify(mbr, Optional.ofNullable(store), sampleCount, report);
+            }
+        }
+
+        @Override
+        int exitCodeOnProblems() {
+            return ExitCode.FAILED;
+        }
+    }
+
+    /** Fills a catalog from a store. */
+    @Command(
+            name = "rebuild",
+            description = {
+                "Rebuild missing catalog rows from the backups in the store.",
+                "Run it on the node's machine, with the node stopped. It needs no passphrase,"
+                        + " and may be repeated. Exit code 6: some backups are incomplete; they are listed."
+            },
+            footer = {
+                "",
+                "Example: holdfast catalog rebuild --config /srv/holdfast/nodes/l1/node.yml"
+            })
+    public static final class Rebuild extends Offline {
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node.yml of the node that serves the catalog.")
+        private Path configFile = Path.of("");
+
+        @Option(
+                names = "--store",
+                paramLabel = "DIR",
+                description = "A store of the same site; it is only read. Default: the node's own.")
+        private @Nullable Path store;
+
+        @Option(
+                names = "--anew",
+                description = "Set the SQLite database aside first: for one that is damaged.")
+        private boolean recreate;
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception {
+            NodeConfig node = NodeConfig.load(configFile);
+            Path folder = store == null ? new NodeStoreBinding(node).folder() : store;
+            LegacyStoreDetector.refuse(folder);
+            runner.rebuildCatalog(node, folder, recreate, report);
+        }
+    }
+
+    /** Moves a catalog to another database. */
+    @Command(
+            name = "move",
+            description = {
+                "Move a catalog between SQLite and MariaDB, with every row.",
+                "Run it on the node's machine, with the node stopped. It copies, compares, and then"
+                        + " changes node.yml. The old database keeps its rows."
+            },
+            footer = {
+                "",
+                "Example: holdfast catalog move --config node.yml --to sqlite",
+                "         holdfast catalog move --config node.yml --to jdbc:mariadb://db:3306/catalog --password-file db.txt"
+            })
+    public static final class Move extends Offline {
+        @Option(
+                names = "--config",
+                required = true,
+                paramLabel = "FILE",
+                description = "The node.yml of the node that serves the catalog.")
+        private Path configFile = Path.of("");
+
+        @Option(
+                names = "--to",
+                required = true,
+                paramLabel = "DATABASE",
+                description = "sqlite, or jdbc:mariadb://HOST:PORT/DATABASE of an empty database.")
+        private String targetDatabase = "";
+
+        @Option(
+                names = "--user",
+                paramLabel = "NAME",
+                defaultValue = "holdfast",
+                description = "Who logs on to MariaDB. Default: ${DEFAULT-VALUE}.")
+        private String user = "";
+
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description = "First line: that user's password. The node reads it at every start.")
+        private @Nullable Path passwordFile;
+
+        @Override
+        void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output)
+                throws Exception {
+            Optional<NodeConfig.MariaDb> mariaDb =
+                    Optional.ofNullable(passwordFile)
+                            .map(password ->
+                                    new NodeConfig.MariaDb(
+                                            targetDatabase,
+                                            user,
+                                            password.toAbsolutePath().normalize()));
+            if (mariaDb.isPresent()
+                    ? !targetDatabase.startsWith("jdbc:mariadb://")
+                    : !targetDatabase.equals("sqlite")) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "--to takes sqlite alone, or jdbc:mariadb://HOST:PORT/DATABASE with --password-file.",
+                        "See: holdfast catalog move --help");
+            }
+            runner.moveCatalog(NodeConfig.load(configFile), mariaDb, report);
+        }
+    }
+}

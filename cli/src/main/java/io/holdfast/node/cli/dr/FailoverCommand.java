@@ -1,0 +1,159 @@
+package io.holdfast.node.cli.dr;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.FailoverView;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.cli.access.EmergencyAccess;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ConfirmationOptions;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.init.ClusterPlan;
+import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Site;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Fails over to the other site. */
+@Command(
+        name = "failover",
+        description = {
+            "Take over at the DR site when the active site is lost. An operator needs no passphrase.",
+            "What had not reached the DR site is listed in the loss ledger."
+        },
+        footer = {
+            "",
+            "Example: holdfast failover --dry-run",
+            "         holdfast failover --yes --json",
+            "         holdfast failover --config /srv/holdfast/nodes/d1/node.yml"
+        })
+public final class FailoverCommand extends ApiCommand {
+    @Option(names = "--force", description = "Fail over even if the active site is reachable.")
+    private boolean force;
+
+    @Option(names = "--dry-run", description = "Show the pre-flight only; change nothing.")
+    private boolean dryRun;
+
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            defaultValue = "dr",
+            description = "The site that takes over. Default: ${DEFAULT-VALUE}.")
+    private String site = "";
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "On a node, without any operator's context: its node.yml. Needs the passphrase.")
+    private @Nullable Path config;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description = "With --config. First line: the passphrase. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--host",
+            paramLabel = "HOST",
+            description =
+                    "A node of that site, where the context is older than the site and does not list it.")
+    private @Nullable String host;
+
+    @Override
+    public ClusterClient connect() throws Exception {
+        if (config == null) {
+            return super.connect();
+        }
+        char[] passphrase = PassphraseReader.read(passphraseFile, false);
+        try {
+            return EmergencyAccess.open(config, passphrase).connect(output()::note);
+        } finally {
+            Arrays.fill(passphrase, '\0');
+        }
+    }
+
+    @Override
+    public int run(ClusterClient cluster, CommandOutput output) {
+        Site to = Site.ofWord(site);
+        if (host != null) {
+            Endpoint given = Endpoint.parse(host);
+            Endpoint rest = Endpoint.of(given.host(), given.port().orElse(ClusterPlan.REST));
+            Optional.ofNullable(
+                            cluster.rankByHealth(List.of(new OperatorContext.Node(host, to, rest)))
+                                    .getFirst()
+                                    .api()
+                                    .health()
+                                    .sites())
+                    .ifPresent(cluster::updateSites);
+        }
+        List<ClusterClient.NodeHealth> nodes = cluster.failoverCandidates(to);
+        ClusterClient.NodeHealth node = nodes.get(0);
+        PreflightView preflight = node.api().failoverPreflight();
+        boolean refused =
+                preflight.verdict() == PreflightView.Verdict.REFUSED
+                        || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
+        if (dryRun) {
+            output.result(preflight, FailoverPrinter.format(preflight));
+            return refused ? ExitCode.REFUSED : ExitCode.DONE;
+        }
+        // Print the full pre-flight only if the user has a decision to make, since the result
+        // repeats it.
+        String checked = FailoverPrinter.format(preflight);
+        output.note(
+                refused || force || !confirmation.assumesYes()
+                        ? checked
+                        : checked.split("\n", 2)[0]);
+        if (refused) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Failover at "
+                            + preflight.node()
+                            + " refused: "
+                            + String.join("; ", preflight.refusals()),
+                    preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE
+                            ? "Use holdfast switchover --to "
+                                    + to.word()
+                                    + " while both sites are up; --force only when you know that the active site is lost."
+                            : "See holdfast status.",
+                    preflight.epoch(),
+                    preflight.role(),
+                    null);
+        }
+        confirmation.require(
+                cluster.context().name(),
+                "Site " + to.word() + " becomes the active site.",
+                output);
+        UUID operation = JobCommandSupport.newId();
+        Requests.Failover request =
+                new Requests.Failover(
+                        force, cluster.context().operator(), confirmation.reason(), operation);
+        FailoverView view =
+                new FailoverProgressPrinter(operation, output)
+                        .runWithProgress(
+                                node.api(),
+                                () -> node.api().failover(request),
+                                FailoverView::steps);
+        output.result(view, FailoverPrinter.format(view));
+        if (config != null) {
+            output.note(
+                    "For all other commands: holdfast operator recover NAME --config " + config);
+        }
+        return ExitCode.DONE;
+    }
+}

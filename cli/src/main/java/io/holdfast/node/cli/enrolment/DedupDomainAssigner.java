@@ -1,0 +1,254 @@
+package io.holdfast.node.cli.enrolment;
+
+import io.holdfast.agent.orders.DomainMoveOrderCrypto;
+import io.holdfast.common.TerminalEscaper;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.DomainKeySupport;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.RevokeSupport;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.DedupDomainMoveFields;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.RetiredDomainKeys;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Permission;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.tls.CertifiedRights;
+import io.holdfast.transport.tls.RevocationLookup;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Assigns clients to dedup domains during one command: looks up keys, creates private ones, and signs moves. */
+public final class DedupDomainAssigner {
+    public static final String DOMAIN_KEY_FIELD = "domainKey";
+
+    /** The options of {@code client set}. */
+    public static final class Options {
+        @Option(
+                names = "--private",
+                description =
+                        "Move it to a dedup domain of its own, with a new key private-NAME. Needs the passphrase.")
+        public boolean isPrivate;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "First line: the passphrase. For a new dedup domain, or one of which this operator has no share.")
+        public @Nullable Path passphraseFile;
+
+        public @Mixin UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
+    }
+
+    private final ClusterClient cluster;
+    private final @Nullable Path passphraseFile;
+    private final Map<String, DomainEnrolmentKey> enrolmentKeys = new HashMap<>();
+
+    public DedupDomainAssigner(ClusterClient cluster, @Nullable Path passphraseFile) {
+        this.cluster = cluster;
+        this.passphraseFile = passphraseFile;
+    }
+
+    private List<Resource> fetchResources(Resource.Type type) {
+        return cluster.read(api -> api.resources(type.word())).stream()
+                .map(ResourceView::toResource)
+                .toList();
+    }
+
+    /** @throws CliException when there is no such key, or a rotation has retired it */
+    public Resource requireKey(String name) {
+        List<Resource> keys =
+                fetchResources(Resource.Type.DOMAIN_KEY).stream()
+                        .filter(key -> !RetiredDomainKeys.isRetired(key))
+                        .toList();
+        return keys.stream()
+                .filter(key -> key.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no domain key " + name + ".",
+                                "Available: "
+                                        + keys.stream()
+                                                .map(Resource::name)
+                                                .limit(12)
+                                                .collect(Collectors.joining(", "))
+                                        + (keys.size() > 12 ? ", ..." : ".")
+                                        + " To create it: holdfast key add "
+                                        + TerminalEscaper.quoted(name)));
+    }
+
+    /** Sets the {@code domainKey} field to the name of the client's private domain key. */
+    public static void putPrivateKeyField(Map<String, String> fields, String client) {
+        if (fields.putIfAbsent(DOMAIN_KEY_FIELD, privateKeyName(client)) != null) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--private and --domain-key cannot be combined.",
+                    "Use only one of them.");
+        }
+    }
+
+    private static String privateKeyName(String client) {
+        return "private-" + client;
+    }
+
+    /** Creates a client's private domain key. Reuses one left by an interrupted command, unless another client uses or used it. */
+    public void createPrivateKey(String client) throws IOException {
+        String name = privateKeyName(client);
+        Optional<Resource> existing =
+                fetchResources(Resource.Type.DOMAIN_KEY).stream()
+                        .filter(key -> key.name().equals(name))
+                        .findFirst();
+        if (existing.isEmpty()) {
+            requireAdministrator("create a dedup domain");
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
+            try {
+                DomainKeyOpener keys = DomainKeySupport.opener(cluster, passphrase);
+                var _ =
+                        DomainKeySupport.unlock(
+                                DomainKeyResource.of(requireKey(ClusterFolderCreator.DOMAIN_KEY)),
+                                keys);
+                var _ = DomainKeySupport.createKey(cluster, name, keys);
+                return;
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+        UUID domain = DomainKeyResource.of(existing.get()).domain();
+        for (Resource other : fetchResources(Resource.Type.CLIENT)) {
+            if (!other.name().equals(client)
+                    && (ClientResource.of(other).domainKey().equals(name)
+                            || DedupDomainMoveFields.hasLeft(other, domain))) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Key "
+                                + name
+                                + " would not be private: client "
+                                + other.name()
+                                + " has or had it. Nothing was changed.",
+                        "Create another with 'holdfast key add NAME', and name it with --domain-key.");
+            }
+        }
+    }
+
+    private void requireAdministrator(String action) {
+        if (!CertifiedRights.orNone(cluster.identity().chain().getFirst())
+                .may(Permission.ADMINISTER)) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "Only an administrator may " + action + "; nothing was changed.",
+                    "Ask one to run this command.");
+        }
+    }
+
+    public static boolean isMove(ApplyPlan.Change change) {
+        return findMove(change).isPresent();
+    }
+
+    private static Optional<ApplyPlan.Difference> findMove(ApplyPlan.Change change) {
+        return change.fields().stream()
+                .filter(field ->
+                        change.kind() == EditableResourceType.CLIENT
+                                && change.verb() == ApplyPlan.Verb.CHANGE
+                                && field.key().equals(DOMAIN_KEY_FIELD))
+                .findFirst();
+    }
+
+    /** Adds the signed move order for the agents if the change moves a client to another dedup domain. */
+    public ApplyPlan.Change withMove(ApplyPlan.Change change, UnprotectedKeyOption unprotected)
+            throws IOException {
+        Optional<ApplyPlan.Difference> move = findMove(change);
+        if (move.isEmpty()) {
+            return change;
+        }
+        requireAdministrator("move a client to another dedup domain");
+        Resource client = change.resource().toResource();
+        String to = ClientResource.of(client).domainKey();
+        String from =
+                move.get().before().isEmpty()
+                        ? ClusterFolderCreator.DOMAIN_KEY
+                        : move.get().before();
+        DomainEnrolmentKey share = enrolmentKeys.get(to);
+        if (share == null) {
+            share = AgentEnroller.enrolmentKey(cluster, requireKey(to), passphraseFile);
+            enrolmentKeys.put(to, share);
+        }
+        Resource moved =
+                DedupDomainMoveFields.moved(
+                        client,
+                        DomainKeyResource.of(requireKey(from)).domain(),
+                        share.move(
+                                client,
+                                agentPublicKeys(client, RevokeSupport.fetchRevocations(cluster)),
+                                Optional.empty(),
+                                cluster.identity()));
+        return new ApplyPlan.Change(
+                change.verb(),
+                change.kind(),
+                ResourceView.of(unprotected.markPending(moved), change.resource().version()),
+                change.fields());
+    }
+
+    /** The keys of a client's agents, without revoked ones: their holders must not learn the new secret. */
+    public static List<PublicKey> agentPublicKeys(Resource client, RevocationLookup revocations) {
+        return Stream.of(Site.values())
+                .flatMap(site -> AgentPublicKey.unrevoked(client, site, revocations).stream())
+                .map(AgentPublicKey::key)
+                .toList();
+    }
+
+    /** Describes the effects of a change from {@link #withMove}, one per line; empty if it is not a move. */
+    public static List<String> consequences(ApplyPlan.Change change) {
+        if (findMove(change).isEmpty()) {
+            return List.of();
+        }
+        Resource client = change.resource().toResource();
+        String name = client.name();
+        List<String> lines = new ArrayList<>();
+        lines.add(
+                "The next backup of "
+                        + name
+                        + " is sent in full, unless it has backups in that domain already. Its older backups stay restorable.");
+        lines.add(
+                "Its agents get the new key when a node next reaches them. One that is older than 0.3 makes no backup until it is upgraded or enrolled again.");
+        for (Site site :
+                ClientResource.of(client).drAddress().isPresent()
+                        ? List.of(Site.LOCAL, Site.DR)
+                        : List.of(Site.LOCAL)) {
+            if (AgentPublicKey.of(client, site)
+                    .flatMap(key ->
+                            DomainMoveOrderCrypto.slotFor(
+                                    DedupDomainMoveFields.move(client).orElseThrow(), key.key()))
+                    .isEmpty()) {
+                lines.add(
+                        "Its agent at "
+                                + site.word()
+                                + " has not joined, or is revoked. Join commands printed earlier have the old key; for new ones: holdfast client enrol "
+                                + name);
+            }
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,274 @@
+package io.holdfast.node.cli.jobs;
+
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.cli.selection.BackupSelection;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Source;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Commands for jobs that are specified as a pair of input and output identifiers. */
+@Command(
+        name = "job",
+        description = "Low-level jobs, defined by an input and an output identifier.",
+        subcommands = JobCommand.Run.class,
+        footer = {"", "Example: holdfast job run INPUT OUTPUT"})
+public final class JobCommand {
+    /** Starts a job from two identifiers. */
+    @Command(
+            name = "run",
+            description = {
+                "Start a job from two identifiers, as 'jobs ID' shows those of any other.",
+                "A client's folder into a device is a backup; a backup into a client's folder is a restore.",
+                "The first parameter names a method, as READ:postgres; READ:snap reads a snapshot."
+            },
+            footer = {
+                "",
+                "Example: holdfast job run '10.10.11.22:3456?READ?/home' \\",
+                "             '10.10.11.44:6543?WRITE:dedupe?/mtree/backup'",
+                "         holdfast job run '10.10.11.44:6543?READ:piece:0192...' \\",
+                "             '10.10.11.22:3456?WRITE:postgres?copy'"
+            })
+    static final class Run extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "INPUT", description = "HOST:PORT?READ...?LOCATION")
+        private String inputIdentifier = "";
+
+        @Parameters(index = "1", paramLabel = "OUTPUT", description = "HOST:PORT?WRITE...?LOCATION")
+        private String outputIdentifier = "";
+
+        @Option(names = "--full", description = "For a backup: read every file.")
+        private boolean full;
+
+        @Option(
+                names = "--wait",
+                negatable = true,
+                defaultValue = "true",
+                fallbackValue = "true",
+                description = "Wait for the outcome. Default: yes.")
+        private boolean shouldWait;
+
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description =
+                        "To restore a backup of another client. First line:"
+                                + " the passphrase that opens the data key. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            Identifier input = Identifier.parse(inputIdentifier);
+            Identifier target = Identifier.parse(outputIdentifier);
+            if (!input.method().equals("READ") || !target.method().equals("WRITE")) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "A job reads its input and writes its output; this one would "
+                                + input.method()
+                                + " and "
+                                + target.method()
+                                + ".",
+                        "Expected HOST:PORT?READ...?LOCATION and HOST:PORT?WRITE...?LOCATION.");
+            }
+            UUID id = JobCommandSupport.newId();
+            Function<NodeApi, JobView> start =
+                    input.param("piece").isPresent()
+                            ? restoreCall(cluster, input, target, id, output)
+                            : backupCall(cluster, input, target, id);
+            JobView job = JobCommandSupport.start(cluster, id, start);
+            if (shouldWait) {
+                job = JobCommandSupport.await(cluster, job, output);
+            }
+            output.result(job, JobCommandSupport.formatDetails(job));
+            return JobCommandSupport.exitCode(job);
+        }
+
+        private Function<NodeApi, JobView> backupCall(
+                ClusterClient cluster, Identifier input, Identifier target, UUID id) {
+            ResourceView client = clientAt(cluster, input.endpoint());
+            ClientResource view = ClientResource.of(client.toResource());
+            Optional<Source> named = Source.of(input);
+            if (named.isEmpty()) {
+                requireSupportedParams(input, view);
+            }
+            String source = named.isPresent() ? named.get().toString() : source(input, view);
+            return api ->
+                    api.startBackup(
+                            new Requests.Backup(
+                                    client.id().toString(),
+                                    source,
+                                    full ? "full" : "incremental",
+                                    id,
+                                    named.isEmpty() && input.has("snap"),
+                                    target.toString()));
+        }
+
+        /** Rejects identifier parameters that the backup would ignore. */
+        private static void requireSupportedParams(Identifier input, ClientResource client) {
+            for (Identifier.Param param : input.params()) {
+                String name = name(param);
+                if (!List.of("files", "snap", "source:").contains(name)
+                        && !(name.equals("one-file-system") && client.rules().oneFileSystem())) {
+                    throw new CliException(
+                            ExitCode.USAGE,
+                            "A backup of client "
+                                    + client.name()
+                                    + " does not support the parameter '"
+                                    + name
+                                    + "'; nothing was started.",
+                            "Write HOST:PORT?READ?FOLDER, with snap, device:NAME or IP:HOST at most. All else is the client's: holdfast client set --help.");
+                }
+            }
+        }
+
+        /**
+         * Returns the source to back up, or null for the client's own sources. With several, the location is only their common
+         * folder.
+         */
+        private static @Nullable String source(Identifier input, ClientResource client) {
+            List<String> several = paramValues(input, "source");
+            if (several.isEmpty()) {
+                return input.location();
+            }
+            if (!several.equals(client.parts())) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "These are not the sources that client "
+                                + client.name()
+                                + " has now; nothing was started.",
+                        "See: holdfast client show " + client.name() + ".");
+            }
+            return null;
+        }
+
+        private static List<String> paramValues(Identifier identifier, String key) {
+            return identifier.params().stream()
+                    .filter(KeyValue.class::isInstance)
+                    .map(KeyValue.class::cast)
+                    .filter(p -> p.key().equals(key))
+                    .map(KeyValue::value)
+                    .toList();
+        }
+
+        private Function<NodeApi, JobView> restoreCall(
+                ClusterClient cluster,
+                Identifier input,
+                Identifier target,
+                UUID id,
+                CommandOutput output)
+                throws IOException {
+            PieceView piece =
+                    BackupSelection.find(cluster, input.param("piece").orElseThrow(), null).piece();
+            requireStoredAt(piece, input);
+            String client = clientAt(cluster, target.endpoint()).id().toString();
+            Identifier place = Source.where(target);
+            Optional<Source> named = Source.of(place);
+            if (named.isEmpty()
+                    && !place.params().stream().allMatch(p -> name(p).equals("files"))) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "A restore of files does not support the parameter '"
+                                + name(place.params().getLast())
+                                + "'; nothing was started.",
+                        "Write HOST:PORT?WRITE?FOLDER, with any of from:PATH, include:PATH, overwrite, dry-run and numeric-owners.");
+            }
+            String from =
+                    target.param("from")
+                            .or(() -> named.flatMap(n -> folderOf(piece, n)))
+                            .orElse(null);
+            String grant =
+                    ReadGrantIssuer.issue(cluster, piece.piece(), client, passphraseFile, output);
+            return api ->
+                    api.startRestore(
+                            new Requests.Restore(
+                                    piece.piece(),
+                                    client,
+                                    Source.place(place),
+                                    from,
+                                    paramValues(target, "include"),
+                                    Overwrite.of(target).word(),
+                                    target.has("dry-run"),
+                                    target.has("numeric-owners"),
+                                    id,
+                                    grant));
+        }
+
+        private static void requireStoredAt(PieceView piece, Identifier input) {
+            if (Stream.of(piece.location().logical(), piece.location().physical())
+                    .filter(Objects::nonNull)
+                    .noneMatch(at -> Identifier.parse(at).endpoint().equals(input.endpoint()))) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Backup "
+                                + piece.piece()
+                                + " is not kept at "
+                                + input.endpoint()
+                                + "; nothing was started.",
+                        "It is at " + piece.location().logical() + ".");
+            }
+        }
+
+        /**
+         * Returns the folder of the target's source in a multi-source backup: the source with that name, or else the only one
+         * of that method.
+         */
+        private static Optional<String> folderOf(PieceView piece, Source target) {
+            List<Source> fitting =
+                    piece.sources().stream()
+                            .filter(source ->
+                                    Source.isNamed(source) && !source.equals(piece.dataPiece()))
+                            .map(Source::parse)
+                            .filter(source -> source.method().equals(target.method()))
+                            .toList();
+            return fitting.stream()
+                    .filter(source -> fitting.size() == 1 || source.what().equals(target.what()))
+                    .findFirst()
+                    .map(source -> Source.path(source.toString()).substring(1));
+        }
+
+        private static String name(Identifier.Param param) {
+            return param instanceof KeyValue(String key, _) ? key + ":" : param.value();
+        }
+
+        private static List<ResourceView> fetchResources(
+                ClusterClient cluster, Resource.Type type) {
+            return cluster.read(api -> api.resources(type.word()));
+        }
+
+        private static ResourceView clientAt(ClusterClient cluster, Endpoint address) {
+            return fetchResources(cluster, Resource.Type.CLIENT).stream()
+                    .filter(r -> ClientResource.of(r.toResource()).address().equals(address))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new CliException(
+                                    ExitCode.FAILED,
+                                    "No client has its agent at " + address + ".",
+                                    "Identifiers name the local site's addresses; see: holdfast"
+                                            + " client list."));
+        }
+    }
+}

@@ -1,0 +1,302 @@
+package io.holdfast.node.cli.jobs;
+
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.cli.selection.BackupSelection;
+import io.holdfast.node.cli.selection.PitrBackupSelector;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.cli.support.TimeOptions;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Stack;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Restores a backup. */
+@Command(
+        name = "restore",
+        description =
+                "Restore files, a database, a disk or a guest to any client. Waits for the result.",
+        footer = {
+            "",
+            "Example: holdfast restore db1:/etc/fstab --at yesterday --target /tmp/old",
+            "         holdfast restore 0192... --to crit --target /home/restored \\",
+            "             --include docs --include mail/inbox",
+            "         holdfast restore db1:/srv --target /srv --overwrite older --dry-run",
+            "         holdfast restore db1:postgres://orders --target postgres://copy",
+            "         holdfast restore host1:libvirt://web01 --target libvirt://web01-copy",
+            "         holdfast restore db1:mariadb://shop --until '2026-12-19 14:30' --overwrite",
+            "         holdfast restore db1:pgbase://main --until latest --target pgbase:///srv/pg",
+            "         holdfast restore 0192... --to other --target /tmp/home \\",
+            "             --passphrase-file passphrase.txt"
+        })
+public final class RestoreCommand extends ApiCommand {
+    @Parameters(index = "0", paramLabel = "BACKUP", description = BackupSelection.HELP)
+    private String backupSpec = "";
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description =
+                    "With CLIENT:/PATH: as it was then. yesterday, 2026-12-19, '2026-12-19 14:30',"
+                            + " 3h or 2d ago.")
+    private @Nullable String at;
+
+    @Option(
+            names = "--last-clean",
+            description =
+                    "After ransomware: use the client's newest backup that is neither suspect nor bad.")
+    private boolean lastClean;
+
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            description =
+                    "Point-in-time restore of a database with kept logs: everything"
+                            + " committed before this time. With shipped WAL also: latest.")
+    private @Nullable String until;
+
+    @Option(
+            names = "--to",
+            paramLabel = "CLIENT",
+            description =
+                    "Name or id of the client that receives it. Default: the backup's own client. Another one can read all of that backup, even if you choose a part.")
+    private @Nullable String targetClient;
+
+    @Option(
+            names = "--target",
+            paramLabel = "DIR",
+            description =
+                    "Target folder on that client. It receives the contents of the chosen folder; a"
+                            + " file keeps its name. For a database, METHOD://NAME; default: its original name.")
+    private @Nullable String target;
+
+    @Option(
+            names = "--include",
+            paramLabel = "PATH",
+            description =
+                    "Restore only this path: as ls shows it, or as it was on the client. May be repeated.")
+    private List<String> include = List.of();
+
+    @Option(
+            names = "--overwrite",
+            arity = "0..1",
+            fallbackValue = "always",
+            paramLabel = "WHICH",
+            preprocessor = OverwriteArgument.class,
+            description =
+                    "What to do with files that exist: replace them always, only those that are"
+                            + " older than the backup's, only those that changed (other size or time: resumes"
+                            + " an interrupted restore), or never. Without a value: always. Default: a whole"
+                            + " backup needs an empty folder; chosen paths and databases must not exist yet.")
+    private @Nullable String overwrite;
+
+    @Option(
+            names = {"-n", "--dry-run"},
+            description =
+                    "Only show what would be restored, replaced and kept;"
+                            + " the job's log names each file that would be replaced.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--numeric-owners",
+            description =
+                    "Give files the user and group numbers of the backup, as a restore from a"
+                            + " rescue system needs. Default: by name, where the client knows it.")
+    private boolean numericOwners;
+
+    @Option(
+            names = "--wait",
+            negatable = true,
+            defaultValue = "true",
+            fallbackValue = "true",
+            description = "Wait for the outcome. Default: yes.")
+    private boolean shouldWait;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description =
+                    "For a backup of another client. First line: the passphrase that opens the data key. Default: ask.")
+    private @Nullable Path passphraseFile;
+
+    /** Consumes the next argument only if it is an overwrite mode, since it may instead be the backup. */
+    public static final class OverwriteArgument implements IParameterPreprocessor {
+        @Override
+        public boolean preprocess(
+                Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {
+            boolean named =
+                    !args.isEmpty()
+                            && Arrays.stream(Overwrite.values())
+                                    .anyMatch(one -> one.word().equals(args.peek()));
+            option.setValue(named ? args.pop() : Overwrite.ALWAYS.word());
+            return true;
+        }
+    }
+
+    @Override
+    public int run(ClusterClient cluster, CommandOutput output) throws Exception {
+        if (until != null && at != null) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--at and --until cannot be combined.",
+                    "Use --at to select a backup, or --until for a point in time between two.");
+        }
+        if (until != null && lastClean) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--last-clean and --until cannot be combined.",
+                    "Give --until a time before the attack.");
+        }
+        Instant moment =
+                until == null || until.equals("latest")
+                        ? null
+                        : TimeOptions.parse(until, Instant.now(), ZoneId.systemDefault())
+                                .truncatedTo(ChronoUnit.SECONDS);
+        requireConsistentUntil(moment);
+        BackupSelection choice = select(cluster, moment);
+        String into = resolveTarget(choice, moment);
+        UUID piece = choice.piece().piece();
+        String client = targetClient == null ? choice.piece().client().toString() : targetClient;
+        List<String> paths =
+                Source.isNamed(into) && choice.namedSource().isPresent() && include.isEmpty()
+                        ? List.of()
+                        : choice.resolveIncludes(include);
+        if (at != null || backupSpec.contains(":") || lastClean || !choice.warnings().isEmpty()) {
+            choice.print(output);
+        }
+        if (at == null && until == null && choice.isNamedByClient(backupSpec)) {
+            warnOfStrandedBackup(cluster, choice.piece(), output);
+        }
+        String grant =
+                targetClient == null
+                        ? null
+                        : ReadGrantIssuer.issue(cluster, piece, client, passphraseFile, output);
+        UUID id = JobCommandSupport.newId();
+        JobView job =
+                JobCommandSupport.start(
+                        cluster,
+                        id,
+                        api ->
+                                api.startRestore(
+                                        new Requests.Restore(
+                                                piece,
+                                                client,
+                                                into,
+                                                choice.path(),
+                                                paths,
+                                                overwrite,
+                                                dryRun,
+                                                numericOwners,
+                                                id,
+                                                grant)));
+        if (shouldWait) {
+            job = JobCommandSupport.await(cluster, job, output);
+        }
+        output.result(job, JobCommandSupport.formatDetails(job));
+        return JobCommandSupport.exitCode(job);
+    }
+
+    /**
+     * Rejects a target whose {@code until} parameter differs from {@code --until}, as when pasted from an earlier error. The
+     * agent would use the target's.
+     */
+    private void requireConsistentUntil(@Nullable Instant moment) {
+        if (until == null || target == null || !Source.isNamed(target)) {
+            return;
+        }
+        for (Identifier.Param param : Source.parse(target).params()) {
+            if (param instanceof Identifier.Param.KeyValue pair
+                    && pair.key().equals("until")
+                    && !pair.value().equals(String.valueOf(moment))) {
+                throw new CliException(
+                        ExitCode.USAGE,
+                        "The target names another moment than --until; nothing was restored.",
+                        "Remove until:" + pair.value() + " from the target.");
+            }
+        }
+    }
+
+    private BackupSelection select(ClusterClient cluster, @Nullable Instant moment)
+            throws InterruptedException {
+        if (until != null) {
+            return PitrBackupSelector.find(
+                    cluster, backupSpec, Optional.ofNullable(moment), dryRun);
+        }
+        return lastClean
+                ? BackupSelection.lastClean(cluster, backupSpec, at)
+                : BackupSelection.find(cluster, backupSpec, at);
+    }
+
+    /** Returns the target: a folder, or a named source with the time up to which its logs are replayed. */
+    private String resolveTarget(BackupSelection choice, @Nullable Instant moment) {
+        String into =
+                Optional.ofNullable(target)
+                        .or(() ->
+                                choice.namedSource()
+                                        .filter(s -> !s.isTree())
+                                        .map(Source::toString)
+                                        .map(named ->
+                                                WalSource.isWal(named)
+                                                        ? WalSource.baseOf(named)
+                                                        : named))
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.USAGE,
+                                        "Missing --target: where should the files be restored?",
+                                        "Add --target DIR, a folder on the client. To restore in place, give the original folder and --overwrite."));
+        if (moment == null) {
+            return into;
+        }
+        if (!Source.isNamed(into)) {
+            throw new CliException(
+                    ExitCode.USAGE,
+                    "--until replays database logs, but " + into + " is a folder.",
+                    "Name a database as the target, or choose a backup with --at.");
+        }
+        Source named = Source.parse(into);
+        List<Identifier.Param> params = new ArrayList<>(named.params());
+        params.add(Identifier.keyValue("until", moment.toString()));
+        return new Source(named.method(), named.what(), params).toString();
+    }
+
+    /** Warns if the client has a newer backup that only a lost site is known to have. */
+    private static void warnOfStrandedBackup(
+            ClusterClient cluster, PieceView chosen, CommandOutput output) {
+        cluster.poll(api -> api.lossLedger()).entries().stream()
+                .filter(e ->
+                        chosen.client().equals(e.client()) && !chosen.piece().equals(e.piece()))
+                .filter(e -> e.state().equals("UNPROTECTED") && e.resolution() == null)
+                .filter(e -> e.started().micros() > chosen.backupTime().micros())
+                .reduce((_, newer) -> newer)
+                .ifPresent(e ->
+                        output.note(
+                                "A newer backup, of "
+                                        + CliFormat.time(e.started())
+                                        + ", was made at the lost site. See: holdfast loss-ledger"));
+    }
+}

@@ -1,0 +1,252 @@
+package io.holdfast.node.cli.keys;
+
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.DomainKeySupport;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.DomainEnrolmentKey;
+import io.holdfast.node.init.DomainKeyOpener;
+import io.holdfast.node.init.RetiredDomainKeys;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.DomainKeyResource;
+import io.holdfast.standard.Resource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The keys of dedup domains. No command shows a secret, sealed or not. */
+@Command(
+        name = "key",
+        description =
+                "Passphrases, and the keys of dedup domains: clients with the same key share deduplicated data.",
+        subcommands = {
+            KeyCommand.Add.class,
+            KeyCommand.Listing.class,
+            KeyCommand.Show.class,
+            KeyCommand.Check.class,
+            KeyCommand.Remove.class,
+            PassphraseCommand.Passwd.class,
+            KeyRotateCommand.class,
+            KeyReleaseCommand.class,
+            PassphraseCommand.class
+        },
+        footer = {"", "Example: holdfast key list"})
+public final class KeyCommand {
+    /**
+     * A key as it is printed.
+     *
+     * @param clients the names of the clients that use the key
+     * @param share whether this operator can add clients to it without the passphrase
+     * @param retired whether a rotation has replaced it
+     */
+    private record Shown(
+            String name, UUID domain, List<String> clients, boolean share, boolean retired) {}
+
+    private static ResourceView requireKey(ClusterClient cluster, String name) {
+        return DomainKeySupport.fetchKeys(cluster).stream()
+                .filter(r -> r.name().equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "There is no key " + name + ".",
+                                "See: holdfast key list."));
+    }
+
+    private static List<Shown> summarize(ClusterClient cluster, List<ResourceView> keys)
+            throws IOException {
+        List<ClientResource> clients =
+                cluster.read(api -> api.resources(Resource.Type.CLIENT.word())).stream()
+                        .map(r -> ClientResource.of(r.toResource()))
+                        .toList();
+        List<Shown> shown = new ArrayList<>();
+        for (ResourceView key : keys) {
+            UUID domain = DomainKeyResource.of(key.toResource()).domain();
+            shown.add(
+                    new Shown(
+                            key.name(),
+                            domain,
+                            clients.stream()
+                                    .filter(c -> c.domainKey().equals(key.name()))
+                                    .map(ClientResource::name)
+                                    .toList(),
+                            DomainEnrolmentKey.load(cluster.context().identity(), domain)
+                                    .isPresent(),
+                            RetiredDomainKeys.isRetired(key.toResource())));
+        }
+        return shown;
+    }
+
+    private static String formatTable(List<Shown> keys) {
+        CliFormat.Table table =
+                new CliFormat.Table("KEY", "DEDUP DOMAIN", ">CLIENTS", "A NEW CLIENT NEEDS");
+        keys.forEach(k ->
+                table.row(
+                        k.name(),
+                        k.domain().toString(),
+                        CliFormat.count(k.clients().size()),
+                        k.retired() ? "another key" : k.share() ? "nothing" : "the passphrase"));
+        return table.toString();
+    }
+
+    /** A command that needs the cluster's passphrase, and wipes it afterwards. */
+    public abstract static class WithPassphrase extends ApiCommand {
+        @Option(
+                names = "--passphrase-file",
+                paramLabel = "FILE",
+                description = "First line: the passphrase. Default: ask.")
+        private @Nullable Path passphraseFile;
+
+        @Override
+        public final int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            char[] passphrase = PassphraseReader.read(passphraseFile, false);
+            try {
+                List<ResourceView> keys = DomainKeySupport.fetchKeys(cluster);
+                DomainKeyOpener opener =
+                        DomainKeyOpener.of(DomainKeySupport.toDomainKeys(keys), passphrase);
+                for (DomainKeyResource key : DomainKeySupport.toDomainKeys(keys)) {
+                    var _ = DomainKeySupport.unlock(key, opener);
+                }
+                run(cluster, output, keys.stream().map(ResourceView::name).toList(), opener);
+                return ExitCode.DONE;
+            } finally {
+                Arrays.fill(passphrase, '\0');
+            }
+        }
+
+        /** @param keys the names of all keys, each of which the passphrase has unlocked */
+        public abstract void run(
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener)
+                throws IOException;
+    }
+
+    /** Adds a key. */
+    @Command(
+            name = "add",
+            description = {
+                "Add a dedup domain with a key of its own.",
+                "Clients of one domain can find out whether another one has the same data. Give a client with guessable secrets a domain of its own."
+            },
+            footer = {"", "Example: holdfast key add payroll --passphrase-file passphrase.txt"})
+    static final class Add extends WithPassphrase {
+        @Parameters(index = "0", paramLabel = "NAME", description = "Unique among the keys.")
+        private String name = "";
+
+        @Override
+        public void run(
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener)
+                throws IOException {
+            if (keys.contains(name)) {
+                throw new CliException(
+                        ExitCode.FAILED,
+                        "Key " + name + " already exists; nothing was changed.",
+                        "Choose another name.");
+            }
+            Saved<ResourceView> saved = DomainKeySupport.createKey(cluster, name, opener);
+            UUID domain = DomainKeyResource.of(saved.result().toResource()).domain();
+            output.printSaved(
+                    saved.with(new Shown(name, domain, List.of(), true, false)),
+                    "Key "
+                            + name
+                            + " is created. Give it to a client with --domain-key "
+                            + name
+                            + ", in client add or client set.");
+        }
+    }
+
+    /** Lists keys. */
+    @Command(
+            name = "list",
+            description = "List the keys.",
+            footer = {"", "Example: holdfast key list --json"})
+    static final class Listing extends ApiCommand {
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            List<Shown> keys = summarize(cluster, DomainKeySupport.fetchKeys(cluster));
+            output.result(keys, formatTable(keys));
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Shows a key. */
+    @Command(
+            name = "show",
+            description = "Show a key and its clients.",
+            footer = {"", "Example: holdfast key show main-key"})
+    static final class Show extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")
+        private String name = "";
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            Shown key = summarize(cluster, List.of(requireKey(cluster, name))).getFirst();
+            String clients = key.clients().isEmpty() ? "none" : String.join(", ", key.clients());
+            output.result(key, formatTable(List.of(key)) + "\nClients: " + clients);
+            return ExitCode.DONE;
+        }
+    }
+
+    /** Verifies the passphrase. */
+    @Command(
+            name = "check",
+            description = "Check that the passphrase opens every key.",
+            footer = {"", "Example: holdfast key check --passphrase-file passphrase.txt"})
+    static final class Check extends WithPassphrase {
+        @Override
+        public void run(
+                ClusterClient cluster,
+                CommandOutput output,
+                List<String> keys,
+                DomainKeyOpener opener) {
+            if (keys.isEmpty()) {
+                throw new CliException(
+                        ExitCode.FAILED, "There are no keys to check.", "See: holdfast status.");
+            }
+            output.result(keys, "The passphrase opens every key: " + String.join(", ", keys));
+        }
+    }
+
+    /** Removes a key. */
+    @Command(
+            name = "remove",
+            description =
+                    "Remove a key. Refused while a client has it or had it, also a retired one.",
+            footer = {"", "Example: holdfast key remove payroll"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "NAME", description = "See: holdfast key list.")
+        private String name = "";
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            UUID id = requireKey(cluster, name).id();
+            if (name.equals(ClusterFolderCreator.DOMAIN_KEY)) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Key " + name + " cannot be removed: it is the default for clients.",
+                        "");
+            }
+            output.printSaved(cluster.write(api -> api.deleteResource(id)), "Removed: key " + name);
+            return ExitCode.DONE;
+        }
+    }
+}

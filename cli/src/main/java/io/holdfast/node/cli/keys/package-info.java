@@ -1,0 +1,5 @@
+/** Commands for passphrases and keys. */
+@NullMarked
+package io.holdfast.node.cli.keys;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,429 @@
+package io.holdfast.node.cli.methods;
+
+import io.holdfast.agent.packages.MethodRollout;
+import io.holdfast.agent.packages.PackageFile;
+import io.holdfast.agent.packages.PackageFileStore;
+import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.MethodApi;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ConfirmationOptions;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.standard.Release;
+import io.holdfast.standard.Source;
+import io.holdfast.transport.join.JoinToken;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that change the available packages and their rollout. Each signs one statement. */
+final class MethodEditCommands {
+    private static final int INITIAL_ROLLOUT_PERCENT = 5;
+
+    /** Every client has these methods built in, so even their first package is an upgrade. */
+    private static final Set<String> BUILT_IN_METHODS = Set.of(PackageManifest.AGENT, Source.FILES);
+
+    private MethodEditCommands() {}
+
+    private static int publishAndPrint(
+            MethodStatementClient repository,
+            MethodRollout rollout,
+            CommandOutput output,
+            String extraText) {
+        Saved<MethodRollout> saved = repository.publish(rollout);
+        output.printSaved(
+                saved.with(MethodCommand.Shown.of(rollout, List.of())),
+                describe(rollout) + extraText);
+        return ExitCode.DONE;
+    }
+
+    private static String describe(MethodRollout rollout) {
+        return "Method "
+                + rollout.name()
+                + ": "
+                + rollout.plan()
+                + ".\n"
+                + (rollout.next().isEmpty()
+                        ? ""
+                        : "Check progress: holdfast method show "
+                                + rollout.name()
+                                + "\nThen roll it out to all: holdfast method rollout "
+                                + rollout.name()
+                                + "\n");
+    }
+
+    /** Parses a version, and requires that the method has a package of it. */
+    private static Release requireVersion(MethodRollout rollout, String version) {
+        return Release.parse(version)
+                .filter(rollout.versions()::contains)
+                .orElseThrow(() ->
+                        new CliException(
+                                ExitCode.FAILED,
+                                "Method " + rollout.name() + " has no version " + version + ".",
+                                "It has " + rollout.versions() + "."));
+    }
+
+    private static boolean isNewerThan(Release version, Optional<Release> other) {
+        return other.filter(o -> o.compareTo(version) >= 0).isEmpty();
+    }
+
+    /** Adds a package. */
+    @Command(
+            name = "add",
+            description = {
+                "Put a package of a trusted vendor into the repository, at both sites.",
+                "A new method goes to all clients that need it. A newer version goes to 5 %% of them first."
+            },
+            footer = {"", "Example: holdfast method add tar-1.0.zip"})
+    static final class Add extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "FILE", description = "The package.")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--percent",
+                paramLabel = "N",
+                description =
+                        "Percentage of clients, rounded up, that get a newer version immediately.")
+        private @Nullable Integer percent;
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) throws IOException {
+            Path path = Objects.requireNonNull(file);
+            MethodStatementClient repository = new MethodStatementClient(cluster);
+            String sha256 = JoinToken.digest(path);
+            PackageManifest manifest = verifyPackage(path, repository);
+            MethodRollout.Item item =
+                    new MethodRollout.Item(
+                            manifest.version(),
+                            manifest.vendor(),
+                            manifest.platforms(),
+                            sha256,
+                            Files.size(path));
+            MethodRollout rollout =
+                    planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
+            List<String> lacking = upload(repository, path, item, output);
+            output.printSaved(
+                    repository.publish(rollout).with(MethodCommand.Shown.of(rollout, lacking)),
+                    "Added "
+                            + manifest.title()
+                            + " of "
+                            + manifest.vendor()
+                            + ". It may access: "
+                            + manifest.reach()
+                            + ".\n"
+                            + describe(rollout)
+                            + lacking.stream()
+                                    .map(line -> "! " + line + "\n")
+                                    .collect(Collectors.joining()));
+            return lacking.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
+        }
+
+        private static PackageManifest verifyPackage(Path path, MethodStatementClient repository)
+                throws IOException {
+            try (PackageFile file = PackageFile.open(path)) {
+                String vendor = file.manifest().vendor();
+                if (repository.trustedKeys(vendor).isEmpty()) {
+                    throw new CliException(
+                            ExitCode.REFUSED,
+                            "Refused " + path + ": its vendor " + vendor + " is not trusted.",
+                            "Get that vendor's key, compare its fingerprint, then: holdfast method trust FILE");
+                }
+                if (!file.isSignedBy(repository.trustedKeys(vendor))) {
+                    throw new CliException(
+                            ExitCode.REFUSED,
+                            "Refused "
+                                    + path
+                                    + ": no trusted key of vendor "
+                                    + vendor
+                                    + " has signed it.",
+                            "Ask the vendor. See the keys: holdfast method list");
+                }
+                file.verify();
+                return file.manifest();
+            } catch (PackageFile.InvalidPackage e) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Refused " + path + ": " + e.getMessage() + ".",
+                        "Get it from its vendor again. Vendors, see: holdfast method sign --help");
+            }
+        }
+
+        private MethodRollout planRollout(
+                MethodStatementClient repository, MethodRollout before, MethodRollout.Item item) {
+            String name = before.name();
+            Release version = item.version();
+            if (before.packages().contains(item)) {
+                return before; // already listed; only upload it again
+            }
+            if (item.platforms().stream().anyMatch(p -> before.item(version, p).isPresent())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "The repository has another package of "
+                                + name
+                                + " "
+                                + version
+                                + " for that platform.",
+                        "A changed package needs a higher version.");
+            }
+            if (before.packages().size() >= MethodRollout.MOST_PACKAGES) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Method "
+                                + name
+                                + " has "
+                                + before.packages().size()
+                                + " packages already.",
+                        "Remove an old one: holdfast method remove " + name + " VERSION");
+            }
+            MethodRollout rollout = before.with(item);
+            if (!isNewerThan(
+                    version, before.next().map(MethodRollout.Stage::version).or(before::current))) {
+                return rollout; // for another platform, or for a future rollback
+            }
+            boolean replaces = before.current().isPresent() || BUILT_IN_METHODS.contains(name);
+            return repository.stage(
+                    rollout,
+                    version,
+                    Objects.requireNonNullElse(percent, replaces ? INITIAL_ROLLOUT_PERCENT : 100));
+        }
+
+        /**
+         * Uploads the package to every node, before the cluster state refers to it.
+         *
+         * @return a warning for each node that did not receive it
+         */
+        private static List<String> upload(
+                MethodStatementClient repository,
+                Path path,
+                MethodRollout.Item item,
+                CommandOutput output)
+                throws IOException {
+            List<ClusterClient.NodeHealth> nodes = repository.packageNodes();
+            List<String> lacking = new ArrayList<>();
+            for (ClusterClient.NodeHealth node : nodes) {
+                String why = "it does not answer";
+                try (CommandOutput.Progress progress = output.progress()) {
+                    if (node.answered() || node.equals(nodes.getFirst())) {
+                        send(node, path, item, progress);
+                        continue;
+                    }
+                } catch (ApiException e) {
+                    if (node.equals(nodes.getFirst())) {
+                        throw e;
+                    }
+                    why = e.getMessage();
+                }
+                lacking.add(
+                        "Node "
+                                + node.node().id()
+                                + " lacks the package ("
+                                + why
+                                + "). It fetches it from another node when it can.");
+            }
+            return lacking;
+        }
+
+        private static void send(
+                ClusterClient.NodeHealth node,
+                Path path,
+                MethodRollout.Item item,
+                CommandOutput.Progress progress)
+                throws IOException {
+            String id = node.node().id();
+            long offset = 0;
+            while (offset < item.bytes()) {
+                progress.show(
+                        "To node "
+                                + id
+                                + ": "
+                                + CliFormat.bytes(offset)
+                                + " of "
+                                + CliFormat.bytes(item.bytes()));
+                String content =
+                        Base64.getEncoder().encodeToString(PackageFileStore.part(path, offset));
+                long next =
+                        node.api()
+                                .uploadPackage(
+                                        new MethodApi.Part(
+                                                item.sha256(), item.bytes(), offset, content))
+                                .bytes();
+                if (next <= offset) {
+                    throw new ApiException(
+                            ApiException.Kind.FAILED,
+                            "Node " + id + " stopped accepting the package",
+                            "Repeat it");
+                }
+                offset = next;
+            }
+        }
+    }
+
+    /** Rolls a version out to more clients. */
+    @Command(
+            name = "rollout",
+            description = "Roll out a newer version to more clients. Clients that have it keep it.",
+            footer = {
+                "",
+                "Example: holdfast method rollout tar --percent 25",
+                "         holdfast method rollout tar"
+            })
+    static final class RollOut extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "Default: the newest that is rolled out.")
+        private @Nullable String version;
+
+        @Option(
+                names = "--percent",
+                paramLabel = "N",
+                description = "Percentage of clients, rounded up. Default: 100.")
+        private int percent = 100;
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            MethodStatementClient repository = new MethodStatementClient(cluster);
+            MethodRollout rollout = repository.rollout(name);
+            Release wanted =
+                    version != null
+                            ? requireVersion(rollout, version)
+                            : rollout.next()
+                                    .map(MethodRollout.Stage::version)
+                                    .or(rollout::current)
+                                    .orElseThrow(() ->
+                                            new CliException(
+                                                    ExitCode.USAGE,
+                                                    "No version of " + name + " is rolled out.",
+                                                    "Name one of " + rollout.versions() + "."));
+            if (!isNewerThan(wanted, rollout.current())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Every client of "
+                                + name
+                                + " has "
+                                + wanted
+                                + " already, or a higher version.",
+                        "To go back: holdfast method rollback " + name);
+            }
+            return publishAndPrint(
+                    repository, repository.stage(rollout, wanted, percent), output, "");
+        }
+    }
+
+    /** Rolls clients back to an earlier version. */
+    @Command(
+            name = "rollback",
+            description =
+                    "Withdraw the newest version, and roll every client back. Without this, agents refuse a lower version.",
+            footer = {"", "Example: holdfast method rollback tar"})
+    static final class RollBack extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "The version to return to. Default: the one before.")
+        private @Nullable String version;
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            MethodStatementClient repository = new MethodStatementClient(cluster);
+            MethodRollout rollout = repository.rollout(name);
+            Optional<Release> to =
+                    version == null
+                            ? rollout.previous()
+                            : Optional.of(requireVersion(rollout, version));
+            if (to.isEmpty() && !BUILT_IN_METHODS.contains(name)) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Method " + name + " has no earlier version.",
+                        "Add one first, or remove the method: holdfast method remove " + name);
+            }
+            if (to.filter(v -> isNewerThan(v, rollout.current())).isPresent()) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Version " + to.get() + " of " + name + " is not an earlier version.",
+                        "To upgrade: holdfast method rollout " + name + " VERSION");
+            }
+            return publishAndPrint(
+                    repository,
+                    rollout.rolledBack(to),
+                    output,
+                    to.isEmpty() ? "Agents go back to what was installed manually.\n" : "");
+        }
+    }
+
+    /** Removes packages. */
+    @Command(
+            name = "remove",
+            description =
+                    "Remove a version that is not rolled out; or a whole method, also from the clients.",
+            footer = {"", "Example: holdfast method remove tar 1.0"})
+    static final class Remove extends ApiCommand {
+        @Parameters(index = "0", paramLabel = "METHOD", description = "Its name.")
+        private String name = "";
+
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "VERSION",
+                description = "Default: all.")
+        private @Nullable String version;
+
+        @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+        @Override
+        public int run(ClusterClient cluster, CommandOutput output) {
+            MethodStatementClient repository = new MethodStatementClient(cluster);
+            if (version == null) {
+                var _ = repository.requireMethod(name);
+                MethodRollout rollout = repository.rolloutOrNone(name);
+                confirmation.require(
+                        cluster.context().name(),
+                        "Every agent will remove its package of "
+                                + name
+                                + ". "
+                                + (BUILT_IN_METHODS.contains(name)
+                                        ? "It continues with what was installed manually."
+                                        : "Clients whose backups need it: "
+                                                + repository.clientsUsing(name).size()
+                                                + ". Its old backups can then be restored only as files."),
+                        output);
+                return publishAndPrint(repository, rollout.without(rollout.versions()), output, "");
+            }
+            MethodRollout rollout = repository.rollout(name);
+            Release gone = requireVersion(rollout, version);
+            MethodRollout rest = rollout.without(List.of(gone));
+            if (!rest.current().equals(rollout.current()) || !rest.next().equals(rollout.next())) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "Version " + gone + " of " + name + " is rolled out.",
+                        "First: holdfast method rollback " + name);
+            }
+            return publishAndPrint(repository, rest, output, "Version " + gone + " is removed.\n");
+        }
+    }
+}

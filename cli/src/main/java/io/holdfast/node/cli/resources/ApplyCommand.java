@@ -1,0 +1,382 @@
+package io.holdfast.node.cli.resources;
+
+import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.InputFiles;
+import io.holdfast.node.api.ForecastView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.Saved;
+import io.holdfast.node.cli.enrolment.AgentEnroller;
+import io.holdfast.node.cli.enrolment.DedupDomainAssigner;
+import io.holdfast.node.cli.enrolment.InvitationIssuer;
+import io.holdfast.node.cli.enrolment.InviteExpiryOption;
+import io.holdfast.node.cli.enrolment.UnprotectedKeyOption;
+import io.holdfast.node.cli.keys.KeyReleaseCommand;
+import io.holdfast.node.cli.monitoring.AlertCommand;
+import io.holdfast.node.cli.support.ApiCommand;
+import io.holdfast.node.cli.support.ChangeImpactPrinter;
+import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
+import io.holdfast.node.cli.support.ClusterClient;
+import io.holdfast.node.cli.support.CommandOutput;
+import io.holdfast.node.cli.support.ConfirmationOptions;
+import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.node.cli.support.JobCommandSupport;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.resourcefile.ApplyPlan;
+import io.holdfast.node.resourcefile.ApplyPlan.Change;
+import io.holdfast.node.resourcefile.ApplyPlan.Verb;
+import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.node.resourcefile.ResourceYamlFile;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.TextFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Applies a configuration file to the resource DB. */
+@Command(
+        name = "apply",
+        description = {
+            "Apply a configuration file in the format of 'export'. Shows the changes, and any loss they cause, first.",
+            "Resources missing from the file are kept unless --prune is"
+                    + " given. A new client's agents get their keys and certificates.",
+            "Safe to repeat after an interruption. The client that was being added"
+                    + " may lack its certificates: holdfast client enrol NAME gives it new ones."
+        },
+        footer = {
+            "",
+            "Example: holdfast apply -f cluster.yaml --dry-run",
+            "         holdfast apply -f cluster.yaml"
+        })
+public final class ApplyCommand extends ApiCommand {
+    private static final int MAX_LINES_SHOWN = 200;
+
+    @Option(
+            names = {"-f", "--file"},
+            required = true,
+            paramLabel = "FILE",
+            description = "The file; - is standard input.")
+    private Path file = Path.of("-");
+
+    @Option(names = "--dry-run", description = "Show the changes without applying them.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove resources missing from the file, for the types that it has a section for.")
+    private boolean prune;
+
+    @Option(
+            names = "--cluster-dir",
+            paramLabel = "DIR",
+            description = "Where new agents' folders are made. Default: from the context.")
+    private @Nullable Path clusterDir;
+
+    @Option(
+            names = "--passphrase-file",
+            paramLabel = "FILE",
+            description =
+                    "For new and moved clients, where this operator has no share of the data key.")
+    private @Nullable Path passphraseFile;
+
+    @Option(
+            names = "--invite",
+            description = "Print join commands for new clients instead of writing folders.")
+    private boolean invite;
+
+    @Mixin private UnprotectedKeyOption unprotected = new UnprotectedKeyOption();
+
+    @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+
+    /** The JSON output. */
+    private record Shown(
+            List<Change> changes, List<String> onlyInTheRecord, ForecastView forecast) {}
+
+    @Override
+    public int run(ClusterClient cluster, CommandOutput output) throws Exception {
+        String name = file.toString().equals("-") ? "standard input" : file.toString();
+        byte[] bytes = InputFiles.readOrStandardInput(file);
+        TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
+        ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
+        parsed.warnings(name).forEach(output::note);
+        ApplyPlan plan =
+                ApplyPlan.of(
+                        name,
+                        parsed,
+                        cluster.read(api -> api.resources(null)),
+                        prune,
+                        JobCommandSupport::newId);
+        if (plan.isEmpty()) {
+            output.result(
+                    new Shown(List.of(), plan.others(), emptyForecast()),
+                    "Nothing to change: the configuration matches "
+                            + name
+                            + ".\n"
+                            + describeUnlisted(plan));
+            return ExitCode.DONE;
+        }
+        ChangeImpactPrinter impact = ChangeImpactPrinter.of(cluster, plan.request());
+        String shown = formatChanges(plan) + describeUnlisted(plan);
+        if (dryRun) {
+            boolean refused = !impact.forecast().refused().isEmpty();
+            output.result(
+                    new Shown(plan.changes(), plan.others(), impact.forecast()),
+                    shown
+                            + impact.formatWarnings()
+                            + (refused
+                                    ? "The cluster would refuse:\n" + impact.formatRefusals()
+                                    : "")
+                            + formatTotals(plan, "Would be: ")
+                            + " Nothing was changed.");
+            return refused ? ExitCode.REFUSED : ExitCode.DONE;
+        }
+        output.note(shown.stripTrailing());
+        boolean moves = plan.changes().stream().anyMatch(DedupDomainAssigner::isMove);
+        if (moves) {
+            unprotected.requireDrOrAccepted(cluster);
+        }
+        impact.requireAccepted(cluster, confirmation, output);
+        List<Path> folders = new ArrayList<>();
+        DedupDomainAssigner domains = new DedupDomainAssigner(cluster, passphraseFile);
+        List<Change> changes = new ArrayList<>();
+        for (Change change : plan.changes()) {
+            changes.add(domains.withMove(change, unprotected));
+        }
+        plan = new ApplyPlan(changes, plan.others());
+        Saved<?> saved = applyPlan(cluster, plan, output, folders);
+        output.printSaved(
+                saved.with(new Shown(plan.changes(), plan.others(), impact.forecast())),
+                formatTotals(plan, "Done: ") + "\n" + nextSteps(plan, folders));
+        return moves && KeyReleaseCommand.warnOfPending(cluster)
+                ? ExitCode.INCOMPLETE
+                : ExitCode.DONE;
+    }
+
+    private static ForecastView emptyForecast() {
+        return ForecastView.NOTHING;
+    }
+
+    /**
+     * Applies the plan in three steps. First come resources that others may refer to, and client removals, which free
+     * addresses; then new clients with their agents; then the other removals.
+     *
+     * @param folders receives the folders of new agents
+     */
+    private Saved<?> applyPlan(
+            ClusterClient cluster, ApplyPlan plan, CommandOutput output, List<Path> folders)
+            throws IOException {
+        List<Change> clients =
+                plan.of(Verb.ADD).stream()
+                        .filter(c -> c.kind() == EditableResourceType.CLIENT)
+                        .toList();
+        List<ResourceView> put =
+                plan.changes().stream()
+                        .filter(c -> c.verb() != Verb.REMOVE && !clients.contains(c))
+                        .map(Change::resource)
+                        .toList();
+        List<java.util.UUID> first = removedIds(plan, true);
+        List<Saved<?>> saved = new ArrayList<>();
+        if (!put.isEmpty() || !first.isEmpty()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(put, first))));
+        }
+        List<Resource> keys =
+                cluster.read(api -> api.resources(Resource.Type.DOMAIN_KEY.word())).stream()
+                        .map(ResourceView::toResource)
+                        .toList();
+        try (CommandOutput.Progress progress = output.progress()) {
+            int done = 0;
+            for (Change client : clients) {
+                progress.show(
+                        "Client "
+                                + client.resource().name()
+                                + ": "
+                                + ++done
+                                + " of "
+                                + clients.size());
+                AgentEnroller.Enrolled enrolled =
+                        enrol(cluster, client.resource().toResource(), keys, progress);
+                saved.add(enrolled.stored());
+                folders.addAll(enrolled.folders());
+            }
+        }
+        List<java.util.UUID> removed = removedIds(plan, false);
+        if (!removed.isEmpty()) {
+            saved.add(cluster.write(api -> api.change(new Requests.Changes(List.of(), removed))));
+        }
+        return saved.getLast();
+    }
+
+    private static List<java.util.UUID> removedIds(ApplyPlan plan, boolean clients) {
+        return plan.of(Verb.REMOVE).stream()
+                .filter(c -> clients == (c.kind() == EditableResourceType.CLIENT))
+                .map(c -> c.resource().id())
+                .toList();
+    }
+
+    private AgentEnroller.Enrolled enrol(
+            ClusterClient cluster,
+            Resource client,
+            List<Resource> keys,
+            CommandOutput.Progress progress)
+            throws IOException {
+        String wanted = ClientResource.of(client).domainKey();
+        Resource key =
+                keys.stream()
+                        .filter(k -> k.name().equals(wanted))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new CliException(
+                                        ExitCode.FAILED,
+                                        "There is no domain key " + wanted + ".",
+                                        "Use an existing key as the client's domainKey."));
+        ResourceView added = ResourceView.of(client, 0);
+        ClientKeys first = AgentEnroller.createInitialKeys(cluster, client, key, passphraseFile);
+        if (!invite) {
+            return AgentEnroller.enrol(cluster, clusterDir, added, first);
+        }
+        Saved<InvitationIssuer.Agents> invited =
+                new InvitationIssuer(cluster, new InviteExpiryOption())
+                        .inviteAgents(added, first, List.of(Site.LOCAL, Site.DR));
+        // Print now: a token cannot be shown again, and the next client may fail.
+        progress.note(invited.result().text());
+        return new AgentEnroller.Enrolled(invited.with(invited.result().client()), List.of());
+    }
+
+    /** Formats a change, as in {@code ~ client db1: group sales -> gold}. */
+    static String formatChange(Change change) {
+        String fields =
+                change.fields().stream()
+                        .map(f -> formatField(change.verb(), f))
+                        .collect(Collectors.joining(", "));
+        return change.verb().sign()
+                + " "
+                + change.kind().called(change.resource().name())
+                + (fields.isEmpty() ? "" : ": " + fields);
+    }
+
+    /** Returns the manual steps and consequences that follow from a change, one per line. */
+    static List<String> nextSteps(Change change) {
+        if (change.kind() == EditableResourceType.ALERT && change.verb() != Verb.REMOVE) {
+            return AlertCommand.nextSteps(change.resource());
+        }
+        if (change.kind() == EditableResourceType.CATALOG
+                && change.verb() == Verb.CHANGE
+                && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
+            return List.of(
+                    "A new database there is filled from DR's. Without DR it gets only the backups still in the cluster state; for the rest: holdfast catalog rebuild --help");
+        }
+        if (change.kind() != EditableResourceType.CLIENT || change.verb() != Verb.CHANGE) {
+            return List.of();
+        }
+        String name = change.resource().name();
+        List<String> lines = new ArrayList<>(DedupDomainAssigner.consequences(change));
+        for (ApplyPlan.Difference field : change.fields()) {
+            boolean atDr = field.key().equals("drAddress");
+            if (field.key().equals("catalog")) {
+                lines.add(
+                        "The new backups of "
+                                + name
+                                + " are listed there. Existing ones stay in their catalog until they expire, and can be restored as before.");
+            } else if (atDr && field.after().isEmpty()) {
+                lines.add(
+                        "Client "
+                                + name
+                                + " has no DR address: after a failover, its backups are SUSPENDED unless DR can reach it.");
+            } else if (atDr && field.before().isEmpty()) {
+                lines.add(
+                        "The agent of "
+                                + name
+                                + " at DR needs keys: holdfast client enrol "
+                                + name
+                                + " --site dr");
+            } else if (atDr || field.key().equals("address")) {
+                lines.add(
+                        "Configure the agent of "
+                                + name
+                                + (atDr ? " at DR" : "")
+                                + " to listen at "
+                                + field.after()
+                                + " (\"listen\" in its agent.json), then restart it.");
+            }
+        }
+        return lines;
+    }
+
+    private static String nextSteps(ApplyPlan plan, List<Path> folders) {
+        List<String> lines =
+                new ArrayList<>(
+                        plan.changes().stream().flatMap(c -> nextSteps(c).stream()).toList());
+        if (!folders.isEmpty()) {
+            AgentEnroller.startInstructions(folders).lines().forEach(lines::add);
+        }
+        return lines.stream().limit(MAX_LINES_SHOWN).collect(Collectors.joining("\n"))
+                + (lines.size() > MAX_LINES_SHOWN
+                        ? "\nAnd "
+                                + CliFormat.count(lines.size() - MAX_LINES_SHOWN)
+                                + " more of these."
+                        : "");
+    }
+
+    private static String formatField(Verb verb, ApplyPlan.Difference field) {
+        String after = formatValue(field.after());
+        if (verb == Verb.CHANGE && field.key().equals(DedupDomainAssigner.DOMAIN_KEY_FIELD)) {
+            return field.key() + " " + keyName(field.before()) + " -> " + keyName(field.after());
+        }
+        return verb == Verb.ADD
+                ? field.key() + " " + after
+                : field.key() + " " + formatValue(field.before()) + " -> " + after;
+    }
+
+    private static String keyName(String value) {
+        return value.isEmpty() ? ClusterFolderCreator.DOMAIN_KEY : value;
+    }
+
+    private static String formatValue(String value) {
+        return value.isEmpty() ? "none" : value.replace("\n", " ");
+    }
+
+    private static String formatChanges(ApplyPlan plan) {
+        StringBuilder text = new StringBuilder();
+        plan.changes().stream()
+                .limit(MAX_LINES_SHOWN)
+                .forEach(c -> text.append(formatChange(c)).append('\n'));
+        if (plan.changes().size() > MAX_LINES_SHOWN) {
+            text.append("And ")
+                    .append(CliFormat.count(plan.changes().size() - MAX_LINES_SHOWN))
+                    .append(" more; all: --dry-run --json\n");
+        }
+        return text.toString();
+    }
+
+    private String describeUnlisted(ApplyPlan plan) {
+        if (plan.others().isEmpty()) {
+            return "";
+        }
+        return "Not in the file, left unchanged: "
+                + plan.others().stream().limit(12).collect(Collectors.joining(", "))
+                + (plan.others().size() > 12
+                        ? " and " + CliFormat.count(plan.others().size() - 12) + " more"
+                        : "")
+                + (prune ? ".\n" : ". To remove them: --prune.\n");
+    }
+
+    private static String formatTotals(ApplyPlan plan, String prefix) {
+        return prefix
+                + CliFormat.count(plan.of(Verb.ADD).size())
+                + " added, "
+                + CliFormat.count(plan.of(Verb.CHANGE).size())
+                + " changed, "
+                + CliFormat.count(plan.of(Verb.REMOVE).size())
+                + " removed.";
+    }
+}

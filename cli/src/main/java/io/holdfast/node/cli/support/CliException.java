@@ -1,0 +1,22 @@
+package io.holdfast.node.cli.support;
+
+/** The failure of a command. Carries the message, the suggested next step and the exit code. */
+public final class CliException extends RuntimeException {
+    private final int exitCode;
+    private final String nextStep;
+
+    /** @param exitCode one of {@link ExitCode} */
+    public CliException(int exitCode, String message, String nextStep) {
+        super(message);
+        this.exitCode = exitCode;
+        this.nextStep = nextStep;
+    }
+
+    public int exitCode() {
+        return exitCode;
+    }
+
+    public String nextStep() {
+        return nextStep;
+    }
+}
