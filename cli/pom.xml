@@ -16,7 +16,6 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>importers</artifactId></dependency>
-    <dependency><groupId>io.holdfast</groupId><artifactId>media-agent</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>

@@ -136,10 +136,11 @@ class LayeringTest {
     }
 
     @Test
-    void theCommandDependsOnNeitherRatisNorMicronaut() throws IOException {
+    void theCommandDependsOnNoServerAndNoAgent() throws IOException {
         assertThat(MavenModule.named("cli").runtimeDependencies())
                 .contains("picocli", "grpc-api")
-                .noneMatch(name -> name.matches("(ratis|micronaut|ignite).*|storage-service"));
+                .noneMatch(name ->
+                        name.matches("(ratis|micronaut|ignite).*|storage-service|media-agent"));
     }
 
     @Test
