@@ -2,7 +2,7 @@ package io.holdfast.node.access;
 
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Saved;
-import io.holdfast.node.service.LeaderRouter;
+import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;

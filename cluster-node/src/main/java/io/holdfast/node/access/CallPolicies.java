@@ -37,7 +37,7 @@ import io.holdfast.node.api.MethodApi.Push;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi.Writing;
 import io.holdfast.node.api.PieceApi.FrameRequest;
-import io.holdfast.node.service.LeaderRouter;
+import io.holdfast.node.service.routing.LeaderRouter;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -8,7 +8,7 @@ import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.EscrowedClientSecrets;
 import io.holdfast.node.init.Invitation;
-import io.holdfast.node.service.DestructiveChanges;
+import io.holdfast.node.service.resources.DestructiveChanges;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;

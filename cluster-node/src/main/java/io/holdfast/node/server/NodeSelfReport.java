@@ -1,8 +1,8 @@
 package io.holdfast.node.server;
 
 import io.holdfast.chunk.folder.FolderChunkStore;
-import io.holdfast.node.service.AlertService;
-import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.service.enrolment.CertificateManager;
+import io.holdfast.node.service.status.AlertService;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.replication.site.NodeSiteStatus;

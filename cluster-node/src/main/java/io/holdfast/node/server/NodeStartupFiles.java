@@ -7,7 +7,7 @@ import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.init.AgentCertIssuer;
-import io.holdfast.node.service.CertificateManager;
+import io.holdfast.node.service.enrolment.CertificateManager;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftSettings;
 import io.holdfast.standard.FormatException;

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Saved;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.SsoConfig;
 import io.holdfast.node.init.UserAccount;
+import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.signin.AccountStore;
 import io.holdfast.node.signin.UsedTokenMarks;
 import io.holdfast.node.state.ClusterStateStore;

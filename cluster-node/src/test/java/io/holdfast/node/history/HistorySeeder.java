@@ -20,7 +20,7 @@ import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.UnlockedDomainKeys;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.StateBackupFile;

@@ -28,7 +28,7 @@ import io.holdfast.node.console.dr.AnswerOrError;
 import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;

@@ -4,6 +4,7 @@ import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.client.ApiJson;
 import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
+import io.holdfast.node.service.owners.RestoreTestVerdicts;
 import io.holdfast.standard.Resource;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

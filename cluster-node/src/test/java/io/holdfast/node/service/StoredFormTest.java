@@ -3,6 +3,7 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.service.resources.ResourceService;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;

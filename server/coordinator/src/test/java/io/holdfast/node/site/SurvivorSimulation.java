@@ -3,8 +3,8 @@ package io.holdfast.node.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.Requests;
-import io.holdfast.node.jobs.FakeLeader;
-import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.schedule.FakeLeader;
+import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.Endpoint;

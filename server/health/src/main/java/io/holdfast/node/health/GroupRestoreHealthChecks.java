@@ -3,7 +3,7 @@ package io.holdfast.node.health;
 import io.holdfast.node.api.GroupRestoreApi.GroupRestore;
 import io.holdfast.node.api.GroupRestoreApi.GroupState;
 import io.holdfast.node.api.StatusView.Need;
-import io.holdfast.node.jobs.GroupRestoreRecord;
+import io.holdfast.node.grouprestore.GroupRestoreRecord;
 import io.holdfast.replication.state.ClusterState;
 import java.time.Duration;
 import java.util.Comparator;

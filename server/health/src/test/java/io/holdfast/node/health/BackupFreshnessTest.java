@@ -3,7 +3,7 @@ package io.holdfast.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.jobs.JobScheduler;
+import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;

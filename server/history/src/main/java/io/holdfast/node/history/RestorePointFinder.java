@@ -9,7 +9,7 @@ import io.holdfast.node.health.BackupFreshnessCache;
 import io.holdfast.node.health.BackupMarkHealthChecks;
 import io.holdfast.node.health.HealthChecks;
 import io.holdfast.node.health.MachineHealthChecks;
-import io.holdfast.node.jobs.RtoCompliance;
+import io.holdfast.node.schedule.RtoCompliance;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;

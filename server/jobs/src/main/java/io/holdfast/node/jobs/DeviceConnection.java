@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * A connection to one device, for the two calls of {@code settings.proto}. Each call fills in this node's epoch. A device's
  * error text is quoted and truncated ({@link AgentReportTruncator}), and any epoch in its error is ignored.
  */
-interface DeviceConnection extends AutoCloseable {
+public interface DeviceConnection extends AutoCloseable {
     ReadSettingsReply read(ReadSettingsRequest.Builder request) throws RemoteException;
 
     WriteSettingsReply write(WriteSettingsRequest.Builder request) throws RemoteException;

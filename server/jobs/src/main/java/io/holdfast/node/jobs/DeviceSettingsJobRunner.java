@@ -176,7 +176,7 @@ public final class DeviceSettingsJobRunner {
     }
 
     /** Returns the problem if a device reports a tag that is invalid or differs from the configured one. */
-    static Optional<String> findTagProblem(ClientResource client, String tag) {
+    public static Optional<String> findTagProblem(ClientResource client, String tag) {
         try {
             var _ = TagRule.requireTag(tag);
         } catch (FormatException e) {

@@ -137,7 +137,8 @@ public final class JobDrainPlanner {
      *
      * @throws io.holdfast.node.api.ApiException if the client's device, policy or key is gone
      */
-    static StateCommand.JobOpened successor(StateQueries queries, JobRecord job, Client client) {
+    public static StateCommand.JobOpened successor(
+            StateQueries queries, JobRecord job, Client client) {
         Job next = JobPlanner.repeatBackup(queries, client, job.job(), successorId(queries, job));
         JobPlanner.requireRunnable(queries, client, next);
         return new StateCommand.JobOpened(

@@ -14,15 +14,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Limits the number of running jobs. Slots are granted in FIFO order; backups and restores have separate ones. Thread-safe. */
-final class JobSlots {
+public final class JobSlots {
     /** Applies to backups and restores separately. Bounds the slots held by an agent that never ends its jobs. */
-    static final int MAX_JOBS_PER_CLIENT = 4;
+    public static final int MAX_JOBS_PER_CLIENT = 4;
 
     /** Agents of 0.2 cannot wait for upload grants, so each needs one of a storage's few write streams. */
     static final int MAX_OLD_AGENT_BACKUPS = 16;
 
     /** Scales with the heap, because each running backup needs a connection, its progress and its log. */
-    static final int MAX_BACKUPS_PER_LEADER =
+    public static final int MAX_BACKUPS_PER_LEADER =
             Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
 
     private record Key<T>(T owner, boolean backup) {}

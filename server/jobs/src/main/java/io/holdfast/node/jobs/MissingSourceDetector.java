@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Sizes;
+import io.holdfast.node.schedule.JobScheduler;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;

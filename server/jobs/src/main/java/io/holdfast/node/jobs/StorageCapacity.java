@@ -21,7 +21,7 @@ public record StorageCapacity(int backups, int restores) {
     }
 
     /** The remaining slots are reserved for manual backups. */
-    int maxScheduledBackups() {
+    public int maxScheduledBackups() {
         return backups - Math.min(JobSlots.MAX_JOBS_PER_CLIENT, backups / 4);
     }
 }

@@ -17,22 +17,24 @@ public record WaitReason(String kind, String description) {
                     "one of the "
                             + JobSlots.MAX_OLD_AGENT_BACKUPS
                             + " places for agents of 0.2; upgrade them for more");
-    static final WaitReason LEADER =
+    public static final WaitReason LEADER =
             new WaitReason(
                     "leader",
                     "the leader, whose heap (-Xmx) takes "
                             + JobSlots.MAX_BACKUPS_PER_LEADER
                             + " backups at once");
-    static final WaitReason SILENT_AGENTS =
+    public static final WaitReason SILENT_AGENTS =
             new WaitReason("silent-agents", "the end of many jobs whose agents do not answer");
-    static final WaitReason CATALOG = new WaitReason("catalog", "a catalog that does not answer");
-    static final WaitReason SCHEDULE =
+    public static final WaitReason CATALOG =
+            new WaitReason("catalog", "a catalog that does not answer");
+    public static final WaitReason SCHEDULE =
             new WaitReason("schedule", "a schedule's limit per group, storage or network");
-    static final WaitReason NEXT_ROUND =
+    public static final WaitReason NEXT_ROUND =
             new WaitReason("start", "others that are just being started");
-    static final WaitReason SWITCHOVER = new WaitReason("switchover", "the end of the switchover");
+    public static final WaitReason SWITCHOVER =
+            new WaitReason("switchover", "the end of the switchover");
 
-    static WaitReason storageStream(Endpoint storage) {
+    public static WaitReason storageStream(Endpoint storage) {
         return new WaitReason("stream", "a free stream at storage " + storage);
     }
 

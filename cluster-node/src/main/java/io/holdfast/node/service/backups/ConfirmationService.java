@@ -1,0 +1,64 @@
+package io.holdfast.node.service.backups;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.LifetimeApi.Confirmation;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.LateBackup;
+import io.holdfast.node.state.ClusterStateStore;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Site;
+import java.time.InstantSource;
+import java.util.List;
+
+/** Records an operator's confirmation that a machine is in service. Runs on the leader. Thread-safe. */
+public record ConfirmationService(ClusterStateStore store, InstantSource clock) {
+    Confirmation confirm(Confirmation request) {
+        ClusterState state = store.state();
+        StateQueries.Client client = StateQueries.of(state).client(request.client());
+        List<String> named = request.sources();
+        List<String> sources =
+                named == null || named.isEmpty()
+                        ? client.view().sources()
+                        : named.stream()
+                                .map(name -> source(client.view(), name))
+                                .distinct()
+                                .toList();
+        Site machine = MachinesInService.addressedMachine(client.view(), state.epoch().site());
+        long now = Moment.at(clock.instant()).micros();
+        Boolean always = request.always();
+        List<String> confirmed = Boolean.FALSE.equals(always) ? List.of() : sources;
+        MachinesInService before = MachinesInService.of(state, client.id());
+        MachinesInService next =
+                before.withMachineInService(
+                        confirmed,
+                        machine,
+                        now,
+                        source ->
+                                LateBackup.newestAvailableMicros(
+                                        state, client.id(), machine.peer(), source, now));
+        store.submit((always == null ? next : next.withReplicated(sources, always)).toCommand());
+        return new Confirmation(
+                client.view().name(),
+                before.unconfirmedSources(confirmed, machine, now),
+                always,
+                request.reason());
+    }
+
+    private static String source(ClientResource client, String name) {
+        return client.sources().stream()
+                .filter(source -> source.equals(name) || (source + "/").equals(name))
+                .findFirst()
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.USAGE,
+                                "Client "
+                                        + client.name()
+                                        + " has no source '"
+                                        + name
+                                        + "'; nothing was confirmed",
+                                "Name one of: " + String.join(", ", client.sources())));
+    }
+}

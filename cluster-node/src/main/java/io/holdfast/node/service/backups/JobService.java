@@ -1,0 +1,364 @@
+package io.holdfast.node.service.backups;
+
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.health.BackupFreshness;
+import io.holdfast.node.jobs.DrProtectionRecorder;
+import io.holdfast.node.jobs.ExpiryLockPlanner;
+import io.holdfast.node.jobs.InPlaceRestores;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.OwnerRestoreParams;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Overwrite;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.wire.RemoteException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts, lists and ends backup and restore jobs on the leader of the active site. Thread-safe. */
+public final class JobService {
+    private static final Logger LOG = LoggerFactory.getLogger(JobService.class);
+
+    /** Scripts add a client, start its agent in the background and back it up, so a job waits for an agent this new. */
+    private static final Duration AGENT_SETUP_GRACE = Duration.ofMinutes(2);
+
+    private final Supplier<StateQueries> queries;
+    private final RaftClusterStateStore stateStore;
+    private final JobRunner jobRunner;
+    private final JobProgressTracker progressTracker;
+    private final DrProtectionRecorder protectionRecorder;
+    private final WriteAckWaiter ackWaiter;
+    private final PieceService pieces;
+    private final InstantSource clock;
+    private final RandomGenerator random;
+
+    /** @param queries supplies the cluster state, and throws until this node has it */
+    public JobService(
+            Supplier<StateQueries> queries,
+            RaftClusterStateStore stateStore,
+            JobRunner jobRunner,
+            JobProgressTracker progressTracker,
+            DrProtectionRecorder protectionRecorder,
+            WriteAckWaiter ackWaiter,
+            PieceService pieces,
+            InstantSource clock,
+            RandomGenerator random) {
+        this.queries = queries;
+        this.stateStore = stateStore;
+        this.jobRunner = jobRunner;
+        this.progressTracker = progressTracker;
+        this.protectionRecorder = protectionRecorder;
+        this.ackWaiter = ackWaiter;
+        this.pieces = pieces;
+        this.clock = clock;
+        this.random = random;
+    }
+
+    public UUID newId() {
+        return Uuid7.of(clock.millis(), random);
+    }
+
+    /** Returns the operation id that the caller chose, or a new one. */
+    public UUID operationId(@Nullable UUID operation) {
+        if (operation != null && operation.version() != 7) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Not a UUID of version 7: operation " + operation,
+                    "Omit it, or make one of version 7");
+        }
+        return operation == null ? Caller.operation().orElseGet(this::newId) : operation;
+    }
+
+    /**
+     * Starts a backup job.
+     *
+     * @param scheduled whether to record a FAILED job if the ack policy refuses the backup
+     */
+    JobView startBackup(Requests.Backup request, boolean scheduled) {
+        StateQueries queries = this.queries.get();
+        Client client = queries.client(request.client());
+        if (client.view().retired()) {
+            throw new ApiException(
+                    ApiException.Kind.REFUSED,
+                    "Refused: client " + client.view().name() + " is retired",
+                    "To back it up again: holdfast client retire "
+                            + client.view().name()
+                            + " --undo");
+        }
+        requireNotSuspended(queries, client);
+        String level = request.level();
+        if (!level.equals("full") && !level.equals("incremental")) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Not a level: '" + level + "'",
+                    "Use full or incremental");
+        }
+        UUID id = operationId(request.operation());
+        UUID piece = JobPlanner.pieceIdFor(id);
+        if (request.source() != null && Source.isNamed(request.source())) {
+            ClientResource.requireNamed(request.source(), true);
+        }
+        Job job =
+                request.source() == null
+                        ? JobPlanner.backup(queries, client, id, piece)
+                        : JobPlanner.backup(queries, client, request.source(), id, piece);
+        if (request.snapshot()) {
+            job = JobPlanner.fromSnapshot(job);
+        }
+        JobPlanner.requireRunnable(queries, client, job);
+        if (request.output() != null) {
+            OutputIdentifierCheck.check(queries, client, job, Identifier.parse(request.output()));
+        }
+        job =
+                ExpiryLockPlanner.withLock(
+                        queries,
+                        client,
+                        job,
+                        clock.instant(),
+                        filter -> pieces.availableRows(queries, filter));
+        StateCommand.JobOpened opened =
+                new StateCommand.JobOpened(job, "backup", client.id(), level);
+        try {
+            requireProtectionPossible(queries, client);
+        } catch (ApiException refused) {
+            if (scheduled) {
+                stateStore.submit(opened, id);
+                stateStore.submit(failed(id, refused));
+            }
+            throw refused;
+        }
+        open(opened);
+        boolean justAdded =
+                BackupFreshness.addedMicros(client.id())
+                        > clock.instant().minus(AGENT_SETUP_GRACE).toEpochMilli() * 1000;
+        if (!scheduled && !justAdded && queries.state().backedMicros(client.id()).isEmpty()) {
+            jobRunner.failFast(id);
+        }
+        return job(id);
+    }
+
+    /** Under ack policy {@code protection}, refuses a backup that cannot currently reach the level that its policy requires. */
+    public void requireProtectionPossible(StateQueries queries, Client client) {
+        PolicyResource.GreenAt green = ApiViewFactory.requiredLevel(queries, client.id());
+        if (green != PolicyResource.GreenAt.LOCAL) {
+            ackWaiter.checkAckPolicy(
+                    "the backup of "
+                            + client.view().name()
+                            + ", whose policy is green at "
+                            + green.word());
+        }
+    }
+
+    private static StateCommand.JobEnded failed(UUID job, ApiException refused) {
+        return new StateCommand.JobEnded(
+                job,
+                JobState.FAILED,
+                Optional.empty(),
+                Optional.empty(),
+                JobTotals.NONE,
+                refused.getMessage() + " " + refused.next(),
+                Optional.empty());
+    }
+
+    static void requireNotSuspended(StateQueries queries, Client client) {
+        queries.suspensionReason(client, queries.state().epoch().site())
+                .ifPresent(why -> {
+                    throw new ApiException(
+                            ApiException.Kind.REFUSED,
+                            "Refused: " + why,
+                            "Wait for failback, or give it a stand-in: holdfast client enrol "
+                                    + client.view().name()
+                                    + " --dr-address HOST",
+                            queries.state().epoch().toString(),
+                            "DR",
+                            null);
+                });
+    }
+
+    void open(StateCommand.JobOpened opened) {
+        stateStore.submit(opened, opened.job().id());
+        jobRunner.follow(opened.job().id());
+        if (queries.get().client(opened.client()).filter(c -> c.view().roaming()).isPresent()) {
+            jobRunner.failFast(opened.job().id());
+        }
+    }
+
+    JobView startRestore(Requests.Restore request) {
+        StateQueries queries = this.queries.get();
+        Client target = queries.client(request.targetClient());
+        requireNotSuspended(queries, target);
+        CatalogRow row = pieces.catalogRow(queries, request.piece());
+        if (!request.targetPath().startsWith("/") && !Source.isNamed(request.targetPath())) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "Not an absolute path: '" + request.targetPath() + "'",
+                    "Name a folder on the target client, for example /restore, or a database, as postgres://copy");
+        }
+        if (request.include().stream().anyMatch(String::isBlank)) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    "A path to include is empty; nothing was restored",
+                    "Name one, or none for everything. Is a variable in your script unset?");
+        }
+        UUID id = operationId(request.operation());
+        boolean ofOwner = Caller.current().filter(caller -> caller.rights().isOwner()).isPresent();
+        String grant =
+                ofOwner && !row.record().client().equals(target.id())
+                        ? pieces.requestGrant(queries, row, target)
+                        : request.grant();
+        Job job =
+                JobPlanner.restore(
+                        row.record(),
+                        target,
+                        request.targetPath(),
+                        request.from(),
+                        request.include(),
+                        parseOverwrite(request.overwrite()),
+                        request.dryRun(),
+                        request.numericOwners(),
+                        grant,
+                        id);
+        job.pairs()
+                .forEach(pair -> {
+                    queries.toPhysicalForRead(pair.input(), row.piece());
+                    queries.toPhysical(pair.output());
+                });
+        JobPlanner.requireReadable(row.record(), target, grant);
+        job =
+                InPlaceRestores.withConfirmedSources(
+                        queries.state(),
+                        target,
+                        job,
+                        row.record(),
+                        () -> pieces.history(queries, target.id()));
+        open(
+                new StateCommand.JobOpened(
+                        ofOwner
+                                ? OwnerRestoreParams.withCopyParams(
+                                        queries.state(), job, target.id())
+                                : job,
+                        "restore",
+                        target.id(),
+                        ""));
+        return job(id);
+    }
+
+    private static Overwrite parseOverwrite(@Nullable String word) {
+        try {
+            return switch (word) {
+                case null -> Overwrite.REFUSE;
+                case "false" -> Overwrite.REFUSE;
+                case "true" -> Overwrite.ALWAYS;
+                default -> Overwrite.ofWord(word);
+            };
+        } catch (FormatException e) {
+            throw new ApiException(
+                    ApiException.Kind.USAGE,
+                    String.valueOf(e.getMessage()),
+                    "Choose one; see: holdfast restore --help");
+        }
+    }
+
+    /** Returns the matching jobs, newest first. */
+    List<JobView> jobs(Requests.JobFilter filter) {
+        StateQueries queries = this.queries.get();
+        ClusterState state = queries.state();
+        List<JobRecord> jobs =
+                filter.client() != null
+                        ? state.jobsOf(queries.client(filter.client()).id())
+                        : filter.state() == JobView.State.OPEN ? state.openJobs() : state.jobs();
+        return jobs.stream()
+                .filter(j ->
+                        filter.state() == null
+                                || JobRunner.toViewState(j.state()) == filter.state())
+                .sorted(
+                        Comparator.comparingLong(JobRecord::openedMicros)
+                                .thenComparing(JobRecord::id)
+                                .reversed())
+                .limit(Math.max(1, filter.limit()))
+                .map(j -> view(queries, j, false))
+                .toList();
+    }
+
+    private JobView view(StateQueries queries, JobRecord job, boolean withLog) {
+        boolean shown = protectionRecorder.isShownProtected(job);
+        boolean recorded =
+                shown || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
+        return ApiViewFactory.job(
+                queries,
+                job,
+                withLog ? progressTracker.view(job.id()) : progressTracker.viewFromMemory(job.id()),
+                shown,
+                ApiViewFactory.safety(
+                        queries,
+                        job,
+                        shown,
+                        recorded,
+                        ackWaiter.isOtherSiteAway(),
+                        recorded ? null : ackWaiter.atRisk()),
+                withLog,
+                ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+    }
+
+    JobView job(UUID id) {
+        StateQueries current = queries.get();
+        return view(current, requireJob(current, id), true);
+    }
+
+    public static JobRecord requireJob(StateQueries queries, UUID id) {
+        return queries.state()
+                .job(id)
+                .orElseThrow(() ->
+                        new ApiException(
+                                ApiException.Kind.NOT_FOUND,
+                                "There is no job " + id,
+                                "See the jobs with: holdfast jobs"));
+    }
+
+    /** Cancels a job, even if its agent does not respond. */
+    JobView cancel(UUID id) {
+        JobRecord job = requireJob(queries.get(), id);
+        if (job.state() == JobState.OPEN) {
+            try {
+                jobRunner.cancel(job);
+            } catch (RemoteException e) {
+                LOG.warn(
+                        "Job {} was cancelled, but its agent does not answer: {}",
+                        id,
+                        e.getMessage());
+            }
+        }
+        return job(id);
+    }
+}

@@ -1,0 +1,348 @@
+package io.holdfast.node.service.enrolment;
+
+import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.CertificateApi;
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.AgentPublicKey;
+import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.init.Invitation;
+import io.holdfast.node.rest.JoinHandler;
+import io.holdfast.node.service.routing.InvitationStore;
+import io.holdfast.node.service.routing.LeaderRouter;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Json;
+import io.holdfast.standard.Mbr;
+import io.holdfast.standard.MbrFormat;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.transport.join.JoinRequest;
+import io.holdfast.transport.pki.EcKeys;
+import io.holdfast.transport.pki.Pem;
+import io.holdfast.transport.tls.PeerIdentity;
+import io.holdfast.transport.tls.TlsMaterial;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.security.PublicKey;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Admits agents, nodes and operators that join with an invitation (ADR 12). Only the active site's leader decides; nothing is
+ * forwarded, since the client tries every node. An invalid token costs one lookup and one hash, and writes nothing.
+ * Thread-safe.
+ */
+public final class JoinAdmissionService implements JoinHandler {
+    private static final int CONNECT_TIMEOUT_MILLIS = 4_000;
+    private static final String NEW_TOKEN_HINT = "Ask an operator for a new join command";
+
+    /** The usual cause is a join command that was run twice. */
+    private static final String USED_TOKEN_HINT =
+            "If this command has worked here before, this machine has joined and needs no other. Else ask an operator for a new one: holdfast client enrol NAME, node enrol ID, or operator add NAME";
+
+    /** This node, and its identity folder. */
+    record Self(String node, Site site, Path identity) {}
+
+    private final Self self;
+    private final TlsMaterial tls;
+    private final InvitationStore store;
+    private final Function<CertificateApi.AgentToCertify, String> certifier;
+    private final SecurityAlarmSink alarms;
+    private final InstantSource clock;
+    private final Predicate<UUID> isConnected;
+    private final Set<UUID> invitationsInUse = ConcurrentHashMap.newKeySet();
+
+    JoinAdmissionService(
+            Self self,
+            TlsMaterial tls,
+            InvitationStore store,
+            Function<CertificateApi.AgentToCertify, String> certifier,
+            Predicate<UUID> isConnected,
+            SecurityAlarmSink alarms,
+            InstantSource clock) {
+        this.self = self;
+        this.tls = tls;
+        this.store = store;
+        this.certifier = certifier;
+        this.isConnected = isConnected;
+        this.alarms = alarms;
+        this.clock = clock;
+    }
+
+    /** Creates the service for a running node. */
+    public static JoinAdmissionService of(
+            NodeConfig config,
+            TlsMaterial tls,
+            LeaderRouter router,
+            CertificateApi node,
+            Predicate<UUID> isConnected,
+            SecurityAlarmSink alarms,
+            InstantSource clock) {
+        return new JoinAdmissionService(
+                new Self(config.node(), config.site(), config.identity()),
+                tls,
+                router.invitationStore(),
+                node::certifyAgent,
+                isConnected,
+                alarms,
+                clock);
+    }
+
+    private Optional<VersionedResource> findInvitation(UUID id) {
+        return store.state()
+                .resource(id)
+                .filter(r -> r.resource().type() == Resource.Type.INVITATION);
+    }
+
+    @Override
+    public Optional<String> script(UUID invitation) {
+        return findInvitation(invitation)
+                .map(r -> Invitation.of(r.resource()))
+                .filter(i -> i.ended(clock.instant(), tls.revocations()).isEmpty())
+                .map(i -> i.field(Invitation.SCRIPT))
+                .filter(script -> !script.isEmpty());
+    }
+
+    /** Verifies the token and runs {@code work}, for one request per invitation at a time. */
+    private Json withVerifiedToken(JoinRequest request, BiFunction<Invitation, Long, Json> work) {
+        if (!store.isActiveLeader() || !tls.revocations().isCurrent()) {
+            throw unavailable("This node does not lead an active site");
+        }
+        VersionedResource stored =
+                findInvitation(request.invitation())
+                        .filter(r -> Invitation.of(r.resource()).isProvedBy(request.proof()))
+                        .orElseThrow(() ->
+                                refused(
+                                        "it was used, withdrawn or replaced, or is invalid",
+                                        USED_TOKEN_HINT));
+        if (!invitationsInUse.add(request.invitation())) {
+            throw unavailable("This token is being used right now");
+        }
+        try {
+            return work.apply(Invitation.of(stored.resource()), stored.version());
+        } finally {
+            invitationsInUse.remove(request.invitation());
+        }
+    }
+
+    @Override
+    public Json claim(JoinRequest request, String from) {
+        return withVerifiedToken(
+                request, (invitation, version) -> claim(request, from, invitation, version));
+    }
+
+    private Json claim(JoinRequest request, String from, Invitation invitation, long version) {
+        Optional<String> ended = invitation.ended(clock.instant(), tls.revocations());
+        if (ended.isPresent()) {
+            throw refused("it " + ended.get());
+        }
+        List<StateCommand> writes = new ArrayList<>();
+        if (!invitation.isTaken()) {
+            writes.add(
+                    new StateCommand.PutResource(
+                            invitation
+                                    .with(Invitation.CLAIM, request.claim())
+                                    .toResource(request.invitation()),
+                            version));
+            writes.add(
+                    new StateCommand.AuditNote(
+                            invitation.by(),
+                            "invitation was taken from " + from,
+                            invitation.name()));
+        } else if (!invitation.field(Invitation.CLAIM).equals(request.claim())) {
+            alarms.raise(
+                    "invitation " + invitation.name(),
+                    SecurityAlarmSink.REQUEST,
+                    "A second machine came with its token, from " + from);
+            throw refused("another machine has used it. If that was not yours, have it revoked");
+        }
+        Json.Builder answer = Json.object().put("parcel", invitation.field(Invitation.PARCEL));
+        if (isAgent(invitation)) {
+            VersionedResource client = client(invitation);
+            recordKeyCommand(invitation, client, request.key()).ifPresent(writes::add);
+            write(writes);
+            return answer.put(
+                            "chain",
+                            certifier.apply(
+                                    new CertificateApi.AgentToCertify(
+                                            client.resource().id(),
+                                            invitation.field(Invitation.SITE))))
+                    .build();
+        }
+        if (!invitation.isVouchedBy(tls.chain().getLast().getPublicKey())) {
+            throw refused("its invitation was made without the passphrase");
+        }
+        if (invitation.subject().startsWith(PeerIdentity.NODE + "/")) {
+            addNodeSecrets(subjectId(invitation), answer);
+        }
+        write(writes);
+        return answer.build();
+    }
+
+    /** Reports a refused write as retryable: a concurrent change does not make the token invalid. */
+    private void write(List<StateCommand> commands) {
+        try {
+            if (!commands.isEmpty()) {
+                store.write(commands);
+            }
+        } catch (ApiException e) {
+            throw new ApiException(
+                    ApiException.Kind.UNKNOWN, e.getMessage(), "Try again", null, null, e);
+        }
+    }
+
+    private static boolean isAgent(Invitation invitation) {
+        return invitation.subject().startsWith(PeerIdentity.AGENT + "/");
+    }
+
+    private static String subjectId(Invitation invitation) {
+        return invitation.subject().substring(invitation.subject().indexOf('/') + 1);
+    }
+
+    private VersionedResource client(Invitation invitation) {
+        return store.state()
+                .resource(Json.of(subjectId(invitation)).view().uuid())
+                .filter(r -> r.resource().type() == Resource.Type.CLIENT)
+                .orElseThrow(() -> refused("its client was removed"));
+    }
+
+    /** Returns the command that records the agent's key, or empty if it is already recorded. */
+    private static Optional<StateCommand> recordKeyCommand(
+            Invitation invitation, VersionedResource client, PublicKey key) {
+        Site site = Site.ofWord(invitation.field(Invitation.SITE));
+        AgentPublicKey wanted = new AgentPublicKey(invitation.since(), key);
+        Optional<AgentPublicKey> before = AgentPublicKey.of(client.resource(), site);
+        if (before.filter(k -> k.since().isAfter(wanted.since())).isPresent()) {
+            throw refused("its client was re-enrolled since");
+        }
+        return before.equals(Optional.of(wanted))
+                ? Optional.empty()
+                : Optional.of(
+                        new StateCommand.PutResource(
+                                client.resource()
+                                        .withOptional(AgentPublicKey.field(site), wanted.print()),
+                                client.version()));
+    }
+
+    /** Adds the current MBR and its key, which only nodes receive. */
+    private void addNodeSecrets(String node, Json.Builder answer) {
+        Mbr mbr =
+                store.state()
+                        .mbr()
+                        .filter(m -> m.node(node).isPresent())
+                        .orElseThrow(
+                                () -> refused("the cluster has no node " + node + " any more"));
+        try {
+            answer.put("mbr", MbrFormat.toJson(mbr))
+                    .put(
+                            "clusterKey",
+                            EcKeys.print(Pem.readKey(self.identity().resolve("cluster-key.pem"))))
+                    .put(
+                            "clusterPublicKey",
+                            EcKeys.print(
+                                    ClusterFolderLayout.readPublicKey(
+                                            self.identity().resolve("cluster-pub.pem"))));
+        } catch (IOException e) {
+            throw unavailable(
+                    "Node " + self.node() + " cannot read the MBR's key: " + e.getMessage());
+        }
+    }
+
+    @Override
+    public Json done(JoinRequest request) {
+        return withVerifiedToken(
+                request,
+                (invitation, version) -> {
+                    if (!invitation.field(Invitation.CLAIM).equals(request.claim())) {
+                        throw refused("this machine has not taken it");
+                    }
+                    write(List.of(new StateCommand.DeleteResource(request.invitation(), version)));
+                    return Json.object().put("problem", connectivityProblem(invitation)).build();
+                });
+    }
+
+    /** Connects to a new agent of this site, to report a firewall problem while the installer is still present. */
+    private Optional<String> connectivityProblem(Invitation invitation) {
+        if (!isAgent(invitation) || !invitation.field(Invitation.SITE).equals(self.site().word())) {
+            return Optional.empty();
+        }
+        ClientResource client = ClientResource.of(client(invitation).resource());
+        boolean standIn = self.site() == Site.DR;
+        if (client.roaming() && !standIn) {
+            return dialInProblem(client(invitation).resource().id());
+        }
+        Endpoint address = standIn ? client.drAddress().orElse(client.address()) : client.address();
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(address.host(), address.requirePort()),
+                    CONNECT_TIMEOUT_MILLIS);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    "Node "
+                            + self.node()
+                            + " does not reach it at "
+                            + address
+                            + " ("
+                            + (e instanceof UnknownHostException
+                                    ? "it cannot resolve that name"
+                                    : e.getMessage())
+                            + "), so there will be no backup. Open that port, or correct the address: holdfast client set "
+                            + client.name()
+                                    .concat(
+                                            standIn
+                                                    ? " --dr-address HOST:PORT"
+                                                    : " --address HOST:PORT"));
+        }
+    }
+
+    private Optional<String> dialInProblem(UUID roaming) {
+        long began = System.nanoTime();
+        while (!isConnected.test(roaming)) {
+            if (System.nanoTime() - began
+                    > TimeUnit.MILLISECONDS.toNanos(2 * CONNECT_TIMEOUT_MILLIS)) {
+                Endpoint rest =
+                        store.state()
+                                .mbr()
+                                .flatMap(mbr -> mbr.node(self.node()))
+                                .orElseThrow()
+                                .rest();
+                return Optional.of(
+                        "It has not connected to "
+                                + NodeAddress.dialIn(rest)
+                                + " yet, so there will be no backup. Open that port; the agent's log says more");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+        return Optional.empty();
+    }
+
+    private static ApiException refused(String why) {
+        return refused(why, NEW_TOKEN_HINT);
+    }
+
+    private static ApiException refused(String why, String hint) {
+        return new ApiException(ApiException.Kind.REFUSED, "Refused the token: " + why, hint);
+    }
+
+    private static ApiException unavailable(String why) {
+        return new ApiException(ApiException.Kind.UNAVAILABLE, why, "");
+    }
+}

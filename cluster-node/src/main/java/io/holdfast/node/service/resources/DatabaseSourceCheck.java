@@ -1,0 +1,36 @@
+package io.holdfast.node.service.resources;
+
+import io.holdfast.node.api.ApiException;
+import io.holdfast.standard.DatabaseNames;
+import io.holdfast.standard.Source;
+import java.util.List;
+
+/** Rejects an invalid database source when it is configured, before a backup fails on it. */
+final class DatabaseSourceCheck {
+    private DatabaseSourceCheck() {}
+
+    /**
+     * @param existingSources not checked, so that they never block another change
+     * @param packagedMethods the methods installed as packages, which accept any source name
+     */
+    static void check(
+            String client,
+            List<String> sources,
+            List<String> existingSources,
+            List<String> packagedMethods) {
+        for (String source : sources) {
+            if (Source.isNamed(source)
+                    && !existingSources.contains(source)
+                    && !packagedMethods.contains(Source.parse(source).method())) {
+                DatabaseNames.correction(Source.parse(source))
+                        .ifPresent(correction -> {
+                            throw new ApiException(
+                                    ApiException.Kind.USAGE,
+                                    "Refused client %s: %s names nothing that its method can back up"
+                                            .formatted(client, source),
+                                    correction);
+                        });
+            }
+        }
+    }
+}

@@ -1,0 +1,194 @@
+package io.holdfast.node.service.resources;
+
+import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.methods.MethodPushService;
+import io.holdfast.node.state.ClientOwnership;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.VersionedResource;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.NodeAddress;
+import io.holdfast.standard.OwnerResource;
+import io.holdfast.standard.PolicyResource;
+import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Finds the changes to the resource DB that reduce protection without losing anything at once. Pure. */
+public final class ProtectionDowngradeFinder {
+    private static final Set<String> MATCH_ALL_PATTERNS = Set.of("*", "**", "/*", "/**", "**/*");
+
+    private ProtectionDowngradeFinder() {}
+
+    /** Returns one sentence per kind of downgrade, regardless of how many clients it affects. */
+    public static List<String> of(StateQueries before, StateQueries after) {
+        Map<String, List<String>> clients = new LinkedHashMap<>();
+        Set<String> had = MethodPushService.availableMethods(before.state());
+        Set<String> has = MethodPushService.availableMethods(after.state());
+        for (Client now : after.clients()) {
+            Optional<Client> old = before.client(now.id());
+            List<String> lacked = old.map(was -> missingMethods(was, had)).orElse(List.of());
+            Stream.concat(
+                            old.stream().flatMap(was -> of(before, was, after, now).stream()),
+                            missingMethods(now, has).stream()
+                                    .filter(method -> !lacked.contains(method))
+                                    .map(ProtectionDowngradeFinder::missingMethodWarning))
+                    .forEach(what ->
+                            clients.computeIfAbsent(what, _ -> new ArrayList<>())
+                                    .add(now.view().name()));
+        }
+        List<String> lines = new ArrayList<>();
+        clients.forEach((what, names) ->
+                lines.add(
+                        "Client "
+                                + names.getFirst()
+                                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "")
+                                + ": "
+                                + what
+                                + "."));
+        Set<String> unserved = unservedAddresses(after);
+        unserved.removeAll(unservedAddresses(before));
+        lines.addAll(unserved);
+        Set<String> unowned = unknownOwnerWarnings(after, after);
+        unowned.removeAll(unknownOwnerWarnings(before, after));
+        lines.addAll(unowned);
+        return lines;
+    }
+
+    /** Returns the methods of a client's sources that are neither built in nor available as packages. */
+    private static List<String> missingMethods(Client client, Set<String> available) {
+        return client.view().isDevice() || client.view().retired()
+                ? List.of()
+                : client.view().methods().stream().filter(m -> !available.contains(m)).toList();
+    }
+
+    private static String missingMethodWarning(String method) {
+        return "method '%s' is neither built in (%s) nor in the repository, so its source will fail. Correct the name, or add the method's package"
+                .formatted(method, String.join(", ", Source.BUILT_IN));
+    }
+
+    /**
+     * Warns about owner and user names that match nobody, usually typos. If no owners are defined, a client's owner is only a
+     * label.
+     */
+    private static Set<String> unknownOwnerWarnings(StateQueries queries, StateQueries after) {
+        ClusterState state = queries.state();
+        Set<String> lines = new TreeSet<>();
+        if (after.state().resources(Resource.Type.OWNER).isEmpty()) {
+            return lines;
+        }
+        for (VersionedResource one : state.resources(Resource.Type.OWNER)) {
+            OwnerResource owner = ClientOwnership.read(one);
+            owner.people().stream()
+                    .filter(person -> ClientOwnership.ownerAccount(state, person).isEmpty())
+                    .forEach(person ->
+                            lines.add(
+                                    "Owner "
+                                            + owner.name()
+                                            + ": "
+                                            + person
+                                            + " is not a user of the role data-owner, and cannot sign in for it."));
+        }
+        for (Client client : queries.clients()) {
+            if (state.resource(Resource.Type.OWNER, client.view().owner()).isEmpty()) {
+                lines.add(
+                        "Client "
+                                + client.view().name()
+                                + ": there is no owner "
+                                + client.view().owner()
+                                + ", so nobody sees it in the portal.");
+            }
+        }
+        return lines;
+    }
+
+    private static List<String> of(
+            StateQueries before, Client was, StateQueries after, Client now) {
+        List<String> found = new ArrayList<>();
+        PolicyResource old = before.policy(was);
+        PolicyResource next = after.policy(now);
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            if (next.retentionAt(site).isSurelyShorterThan(old.retentionAt(site))) {
+                found.add(
+                        "site %s keeps backups for %s instead of %s, also those that it has"
+                                .formatted(
+                                        site.word(),
+                                        next.retentionAt(site),
+                                        old.retentionAt(site)));
+            }
+        }
+        if (next.greenAt().compareTo(old.greenAt()) < 0) {
+            found.add(
+                    "a backup is green at "
+                            + next.greenAt().word()
+                            + ", before the other site has its data");
+        }
+        if (!next.locksAllOf(old)) {
+            found.add("new backups are no longer locked " + old.lockText());
+        }
+        if (was.view().critical() && !now.view().critical()) {
+            found.add("no longer critical");
+        }
+        if (excludesAll(now) && !excludesAll(was)) {
+            found.add("its excludes match everything");
+        }
+        return found;
+    }
+
+    private static boolean excludesAll(Client client) {
+        List<String> patterns = client.view().rules().exclude();
+        return patterns.stream().anyMatch(MATCH_ALL_PATTERNS::contains)
+                && patterns.stream().noneMatch(p -> p.startsWith("!"));
+    }
+
+    /** Warns about storages and catalogs at whose address no node has the required role. */
+    private static Set<String> unservedAddresses(StateQueries queries) {
+        Set<String> lines = new TreeSet<>();
+        queries.devices()
+                .forEach(d ->
+                        addIfUnserved(
+                                queries,
+                                d.storage(),
+                                NodeConfig.STORAGE,
+                                "Device " + d.name(),
+                                lines));
+        queries.catalogs()
+                .forEach(c ->
+                        addIfUnserved(
+                                queries,
+                                c.address(),
+                                NodeConfig.CATALOG_SERVER,
+                                "Catalog " + c.name(),
+                                lines));
+        return lines;
+    }
+
+    /** Any node can serve a catalog that the cluster state assigns to it. */
+    private static boolean canServe(NodeAddress node, String role) {
+        return role.equals(NodeConfig.CATALOG_SERVER) || node.roles().contains(role);
+    }
+
+    private static void addIfUnserved(
+            StateQueries queries, Endpoint logical, String role, String what, Set<String> lines) {
+        for (Site site : List.of(Site.LOCAL, Site.DR)) {
+            queries.addressAt(logical, site)
+                    .filter(at ->
+                            queries.mbr().nodes(site).stream()
+                                    .noneMatch(
+                                            n -> n.host().equals(at.host()) && canServe(n, role)))
+                    .ifPresent(at ->
+                            lines.add(
+                                    "%s: site %s has no %s at %s, so no backup gets there."
+                                            .formatted(what, site.word(), role, at)));
+        }
+    }
+}

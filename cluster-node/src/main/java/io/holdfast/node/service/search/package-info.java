@@ -1,0 +1,5 @@
+/** Searches file names in the agents' indexes. */
+@NullMarked
+package io.holdfast.node.service.search;
+
+import org.jspecify.annotations.NullMarked;

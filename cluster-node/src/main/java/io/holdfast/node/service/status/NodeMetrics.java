@@ -1,0 +1,448 @@
+package io.holdfast.node.service.status;
+
+import io.holdfast.chunk.bucket.BucketSyncStatus;
+import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.chunk.gc.CollectableStore;
+import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.node.api.CertificateView;
+import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.MetricsView;
+import io.holdfast.node.api.MetricsView.Kind;
+import io.holdfast.node.api.RpoAtRisk;
+import io.holdfast.node.health.BackupFreshness;
+import io.holdfast.node.site.SiteStateMachineDriver;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.SiteAckProgress;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.WriteAckWaiter;
+import io.holdfast.node.stores.StoreReplicationService;
+import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.replication.ship.ShipStatus;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.GcRun;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.standard.Site;
+import io.holdfast.storage.service.ClientBudgets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The metrics of this node: its state, its log, its own store. Makes no remote calls, so it can be scraped every few seconds.
+ * Leader-only metrics are absent on other nodes.
+ */
+public final class NodeMetrics {
+    private final String nodeId;
+    private final Site site;
+    private final RaftClusterStateStore stateStore;
+    private final SiteStateMachineDriver controller;
+    private final WriteAckWaiter ackWaiter;
+    private final StoreReplicationService shipping;
+    private final Optional<FolderChunkStore> store;
+    private final Predicate<JobRecord> isProtected;
+    private final HealthCollector healthCollector;
+    private final SecurityAlarmLog alarms;
+    private final InstantSource clock;
+    private final Supplier<List<CertificateView>> certificates;
+    private final Optional<ClientBudgets> budgets;
+
+    /** @param isProtected whether a job's backup may be shown as DR_PROTECTED */
+    public NodeMetrics(
+            String nodeId,
+            Site site,
+            RaftClusterStateStore stateStore,
+            SiteStateMachineDriver controller,
+            WriteAckWaiter ackWaiter,
+            StoreReplicationService shipping,
+            Optional<FolderChunkStore> store,
+            Predicate<JobRecord> isProtected,
+            HealthCollector healthCollector,
+            SecurityAlarmLog alarms,
+            InstantSource clock,
+            Supplier<List<CertificateView>> certificates,
+            Optional<ClientBudgets> budgets) {
+        this.nodeId = nodeId;
+        this.site = site;
+        this.stateStore = stateStore;
+        this.controller = controller;
+        this.ackWaiter = ackWaiter;
+        this.shipping = shipping;
+        this.store = store;
+        this.isProtected = isProtected;
+        this.healthCollector = healthCollector;
+        this.alarms = alarms;
+        this.clock = clock;
+        this.certificates = certificates;
+        this.budgets = budgets;
+    }
+
+    public MetricsView view() {
+        SampleCollector samples = new SampleCollector();
+        ClusterState state = stateStore.state();
+        boolean isLeader = controller.isServing();
+        addSiteMetrics(samples, state, isLeader);
+        addRaftMetrics(samples, isLeader);
+        if (isLeader) {
+            addRpoMetrics(
+                    samples,
+                    ackWaiter.atRisk(),
+                    ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
+        }
+        addBackupMetrics(samples, state);
+        for (WriteAckWaiter.Outcome outcome : WriteAckWaiter.Outcome.values()) {
+            samples.counter(
+                    "holdfast_writes",
+                    "Writes of operators that this process answered, by level.",
+                    Map.of("level", outcome.name().toLowerCase(Locale.ROOT)),
+                    ackWaiter.count(outcome));
+        }
+        addJobMetrics(samples, state);
+        // Problems with equal labels, such as two disks of one node, yield one sample.
+        healthCollector.needs().stream()
+                .map(n -> Map.of("kind", n.kind(), "subject", n.subject()))
+                .distinct()
+                .forEach(labels ->
+                        samples.gauge(
+                                "holdfast_needs_somebody",
+                                "1 for each problem that status reports.",
+                                labels,
+                                1));
+        BackupFreshness.backupAgeSeconds(StateQueries.of(state), clock.instant())
+                .forEach((client, seconds) ->
+                        samples.gauge(
+                                "holdfast_last_success_age_seconds",
+                                "Seconds since the newest good backup of a client"
+                                        + " began; if it has none, since it was added.",
+                                Map.of("client", client),
+                                seconds));
+        shipping.status().ifPresent(s -> addShippingMetrics(samples, s));
+        store.ifPresent(s -> addStoreMetrics(samples, s));
+        store.flatMap(FolderChunkStore::bucket)
+                .ifPresent(b -> addBucketMetrics(samples, b.report()));
+        budgets.ifPresent(b -> addRefusalMetrics(samples, b));
+        addGcMetrics(samples, state);
+        alarms.alarms()
+                .forEach(a ->
+                        samples.counter(
+                                "holdfast_alarms",
+                                "Refused requests that indicate an attack or a faulty program.",
+                                Map.of("kind", a.kind(), "subject", a.subject()),
+                                a.count()));
+        for (CertificateView certificate : certificates.get()) {
+            if (certificate.until() != null) {
+                samples.gauge(
+                        "holdfast_certificate_expiry_seconds",
+                        "When a certificate expires, in seconds since 1970; of agents, those of this site.",
+                        Map.of("identity", certificate.identity()),
+                        certificate.until().micros() / 1e6);
+            }
+        }
+        return samples.view();
+    }
+
+    private void addSiteMetrics(SampleCollector samples, ClusterState state, boolean isLeader) {
+        samples.gauge(
+                "holdfast_site",
+                "Always 1; the labels describe this node.",
+                Map.of(
+                        "node",
+                        nodeId,
+                        "site",
+                        site.word(),
+                        "role",
+                        controller.role(),
+                        "mode",
+                        controller.epoch().site() == Site.DR ? "DR" : "NORMAL",
+                        "epoch",
+                        controller.epoch().toString(),
+                        "active_site",
+                        controller.epoch().site().word()),
+                1);
+        samples.gauge(
+                "holdfast_epoch",
+                "Number of the newest epoch that this node obeys.",
+                Map.of("site", controller.epoch().site().word()),
+                controller.epoch().n());
+        for (ReplicationStatus.Mode mode : ReplicationStatus.Mode.values()) {
+            boolean now =
+                    isLeader
+                            ? controller.state().replication().name().equals(mode.name())
+                            : state.repl().mode() == mode;
+            samples.gauge(
+                    "holdfast_replication",
+                    "1 for the state of replication to the other site; on followers, as last recorded.",
+                    Map.of("state", mode.name()),
+                    now ? 1 : 0);
+        }
+        samples.gauge(
+                "holdfast_ack_policy",
+                "1 for the cluster's ack policy; binds says whether it holds now.",
+                Map.of(
+                        "policy",
+                        state.ackPolicy().word(),
+                        "binds",
+                        Boolean.toString(state.ackPolicy() == state.bindingPolicy())),
+                1);
+    }
+
+    private void addRaftMetrics(SampleCollector samples, boolean isLeader) {
+        samples.gauge(
+                "holdfast_raft_leader",
+                "1 if this node is the leader.",
+                Map.of(),
+                stateStore.isLeader() ? 1 : 0);
+        long applied = stateStore.appliedIndex();
+        samples.gauge(
+                "holdfast_raft_applied_index", "Newest log entry applied here.", Map.of(), applied);
+        if (isLeader) {
+            SiteAckProgress known = stateStore.ackProgress();
+            String name = "holdfast_acknowledged_index";
+            String help = "Newest log entry that a quorum of a site has; -1 for none.";
+            samples.gauge(name, help, Map.of("site", site.word()), known.ownSiteIndex(applied));
+            samples.gauge(name, help, Map.of("site", site.peer().word()), known.otherSiteIndex());
+            samples.gauge(
+                    "holdfast_protected_index",
+                    "Newest log entry that a quorum of both sites has; -1 for none.",
+                    Map.of(),
+                    known.protectedIndex());
+        }
+    }
+
+    private static void addRpoMetrics(SampleCollector samples, RpoAtRisk risk, long nowMicros) {
+        boolean none = risk.changes() == 0 && risk.bytes() == 0;
+        samples.gauge(
+                "holdfast_rpo_at_risk_seconds",
+                "Age of the oldest change that a loss of this site would cost; 0 for none.",
+                Map.of(),
+                none ? 0.0 : Math.max(0.0, (nowMicros - risk.since().micros()) / 1e6));
+        samples.gauge(
+                "holdfast_rpo_at_risk_changes",
+                "Log entries that the other site is not known to have.",
+                Map.of(),
+                risk.changes());
+        samples.gauge(
+                "holdfast_rpo_at_risk_bytes",
+                "Stored bytes of the backups that are not DR_PROTECTED.",
+                Map.of(),
+                risk.bytes());
+    }
+
+    private static void addBackupMetrics(SampleCollector samples, ClusterState state) {
+        samples.gauge(
+                "holdfast_unprotected_pieces",
+                "Backups that are not DR_PROTECTED.",
+                Map.of(),
+                state.unprotectedPieces().size());
+    }
+
+    /** The labels of the jobs metric. */
+    private record Kinds(String kind, String state, String level, boolean green) {}
+
+    private Kinds jobLabels(StateQueries queries, JobRecord job) {
+        boolean protectedNow = isProtected.test(job);
+        boolean recorded =
+                protectedNow
+                        || stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex);
+        JobView.Safety safety =
+                ApiViewFactory.safety(
+                        queries, job, protectedNow, recorded, ackWaiter.isOtherSiteAway(), null);
+        return new Kinds(job.kind(), job.state().name(), safety.reached(), safety.green());
+    }
+
+    private void addJobMetrics(SampleCollector samples, ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
+        Map<Kinds, Long> counts = new TreeMap<>(Comparator.comparing(Kinds::toString));
+        state.jobs().forEach(job -> counts.merge(jobLabels(queries, job), 1L, Long::sum));
+        counts.forEach((key, count) ->
+                samples.gauge(
+                        "holdfast_jobs",
+                        "Jobs in the cluster state, by outcome, and of backups by the level reached.",
+                        Map.of(
+                                "kind",
+                                key.kind(),
+                                "state",
+                                key.state(),
+                                "level",
+                                key.level(),
+                                "green",
+                                Boolean.toString(key.green())),
+                        count));
+    }
+
+    private static void addShippingMetrics(SampleCollector samples, ShipStatus s) {
+        samples.gauge(
+                "holdfast_shipping_backlog_bytes",
+                "Bytes of frames in this node's store that the other site's store may lack.",
+                Map.of(),
+                s.lagBytes());
+        samples.gauge(
+                "holdfast_shipping_backlog_chunks",
+                "Frames in this node's store that the other site's store may lack.",
+                Map.of(),
+                s.lagFrames());
+        samples.counter(
+                "holdfast_shipped_bytes",
+                "Bytes of frames moved to the other site's store.",
+                Map.of(),
+                s.bytesMoved());
+        samples.gauge(
+                "holdfast_shipping",
+                "1; its label says what the shipper is doing.",
+                Map.of("state", s.state().name()),
+                1);
+    }
+
+    private static void addStoreMetrics(SampleCollector samples, CollectableStore store) {
+        var usage = store.usage();
+        samples.gauge(
+                "holdfast_store_bytes",
+                "Bytes of frames in this node's store.",
+                Map.of(),
+                usage.frameBytes());
+        samples.gauge(
+                "holdfast_store_chunks", "Frames in this node's store.", Map.of(), usage.frames());
+        samples.gauge(
+                "holdfast_store_free_bytes",
+                "Free bytes of the file system below this node's store.",
+                Map.of(),
+                usage.freeBytes());
+        var collected = store.collected();
+        samples.gauge(
+                "holdfast_store_damaged_chunks",
+                "Frames in this node's store that are known to be damaged, and not repaired yet.",
+                Map.of(),
+                collected.damagedFrames());
+        samples.gauge(
+                "holdfast_gc_fossil_bytes",
+                "Bytes of this node's store marked as unused.",
+                Map.of(),
+                collected.fossils().values().stream().mapToLong(c -> c.bytes()).sum());
+        samples.counter(
+                "holdfast_gc_deleted_bytes",
+                "Bytes deleted from this node's store since the process began.",
+                Map.of(),
+                collected.deletedBytes());
+    }
+
+    private static void addRefusalMetrics(SampleCollector samples, ClientBudgets budgets) {
+        budgets.refusals()
+                .forEach((resource, count) ->
+                        samples.counter(
+                                "holdfast_budget_refusals",
+                                "Requests that this node's storage refused or slowed because a client's budget was used up.",
+                                Map.of("resource", resource.label()),
+                                count));
+    }
+
+    private static void addBucketMetrics(SampleCollector samples, BucketSyncStatus report) {
+        samples.gauge(
+                "holdfast_bucket_up",
+                "0 while uploads to this node's bucket fail or lag.",
+                Map.of(),
+                report.trouble().isEmpty() ? 1 : 0);
+        samples.gauge(
+                "holdfast_bucket_waiting_bytes",
+                "Bytes of this node's store that its bucket does not have yet.",
+                Map.of(),
+                report.waitingBytes());
+        samples.gauge(
+                "holdfast_bucket_bytes",
+                "Bytes of the objects that hold this node's store.",
+                Map.of(),
+                report.storedBytes());
+        samples.counter(
+                "holdfast_bucket_requests",
+                "Requests to the bucket, each try counted.",
+                Map.of(),
+                report.traffic().requests());
+        samples.counter(
+                "holdfast_bucket_failures",
+                "Failed requests to the bucket.",
+                Map.of(),
+                report.traffic().failures());
+        samples.counter(
+                "holdfast_bucket_written_bytes",
+                "Bytes sent to the bucket.",
+                Map.of(),
+                report.traffic().bytesWritten());
+        samples.counter(
+                "holdfast_bucket_read_bytes",
+                "Bytes read from the bucket.",
+                Map.of(),
+                report.traffic().bytesRead());
+    }
+
+    /** Adds the newest GC run of each kind, and whether it is still running. */
+    private static void addGcMetrics(SampleCollector samples, ClusterState state) {
+        Map<String, GcRun> newest = new TreeMap<>();
+        state.gcRuns().forEach(r -> newest.put(r.site() + "/" + r.storage() + "/" + r.work(), r));
+        for (GcRun run : newest.values()) {
+            boolean open = run.endedMicros() == 0;
+            Map<String, String> labels =
+                    Map.of(
+                            "site",
+                            run.site().word(),
+                            "storage",
+                            run.storage().toString(),
+                            "work",
+                            run.work().name(),
+                            "outcome",
+                            open ? "RUNNING" : run.outcome());
+            samples.gauge(
+                    "holdfast_gc_last_run_seconds",
+                    "When the newest run of garbage collection ended, or"
+                            + " began while it continues, in seconds since 1970.",
+                    labels,
+                    (open ? run.beganMicros() : run.endedMicros()) / 1e6);
+        }
+    }
+
+    /** Groups samples by metric, in insertion order. */
+    private static final class SampleCollector {
+        private final Map<String, Rows> metrics = new LinkedHashMap<>();
+
+        private record Rows(String help, Kind kind, List<MetricsView.Sample> samples) {}
+
+        void gauge(String name, String help, Map<String, String> labels, long value) {
+            add(name, help, Kind.GAUGE, labels, (double) value);
+        }
+
+        void gauge(String name, String help, Map<String, String> labels, double value) {
+            add(name, help, Kind.GAUGE, labels, value);
+        }
+
+        void counter(String name, String help, Map<String, String> labels, long value) {
+            add(name, help, Kind.COUNTER, labels, (double) value);
+        }
+
+        private void add(
+                String name, String help, Kind kind, Map<String, String> labels, double value) {
+            metrics.computeIfAbsent(name, _ -> new Rows(help, kind, new ArrayList<>()))
+                    .samples()
+                    .add(new MetricsView.Sample(labels, value));
+        }
+
+        MetricsView view() {
+            return new MetricsView(
+                    metrics.entrySet().stream()
+                            .map(m ->
+                                    new MetricsView.Metric(
+                                            m.getKey(),
+                                            m.getValue().help(),
+                                            m.getValue().kind(),
+                                            m.getValue().samples()))
+                            .toList());
+        }
+    }
+}

@@ -1,0 +1,266 @@
+package io.holdfast.node.wal;
+
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.NamedSourcePlanner;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.WalSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The WAL jobs of one source, and the rules for when the next one starts. All lists are newest first. Pure.
+ *
+ * @param jobs the WAL jobs, excluding adopted checkpoints
+ * @param pieces the WAL jobs that produced a backup, including adopted checkpoints
+ * @param bases the server's base backup jobs, whatever their outcome
+ * @param server for example {@code pgbase://main}
+ */
+record WalJobRules(
+        List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
+    /** While no WAL follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
+    private static final Duration INITIAL_BASE_DELAY = Duration.ofSeconds(15);
+
+    private static final Duration MAX_BASE_DELAY = Duration.ofDays(1);
+
+    private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+
+    /** At this rate the next job waits {@link #THROTTLE_DELAY}, because the cluster state keeps a limited number of jobs. */
+    private static final int MAX_JOBS_PER_HOUR = 30;
+
+    private static final Duration THROTTLE_DELAY = Duration.ofMinutes(5);
+
+    /**
+     * Delay after a job that was stopped early. The user may need a moment with no job running, for example to rename the
+     * client.
+     */
+    private static final Duration RESTART_DELAY = Duration.ofSeconds(30);
+
+    private static final Duration FULL_JOB_DURATION = Duration.ofMinutes(55);
+
+    static WalJobRules of(ClusterState state, UUID client, String source) {
+        List<JobRecord> all =
+                state.jobsOf(client).stream()
+                        .filter(job -> job.isLog() && sourceOf(job).equals(source))
+                        .toList();
+        return new WalJobRules(
+                all.stream().filter(job -> !job.recovered()).toList(),
+                all.stream().filter(job -> job.row().isPresent() && !job.isExpired()).toList(),
+                state.jobsOf(client).stream()
+                        .filter(JobRecord::isLiveBackup)
+                        .filter(job ->
+                                Source.allOf(job.job().pairs().getFirst().input())
+                                        .contains(Source.parse(WalSource.baseOf(source))))
+                        .toList(),
+                WalSource.baseOf(source));
+    }
+
+    /** Restricts the jobs to one of the client's machines, since each machine's server has its own WAL history. */
+    WalJobRules forMachine(Site machine, ClientResource client) {
+        Predicate<JobRecord> isOwn = job -> JobMachine.siteOf(job, client) == machine;
+        return new WalJobRules(
+                jobs.stream().filter(isOwn).toList(),
+                pieces.stream().filter(isOwn).toList(),
+                bases.stream().filter(isOwn).toList(),
+                server);
+    }
+
+    /** Returns the start times, by id, of the client's backup jobs that a returned site did not complete. */
+    static Map<UUID, Long> unfinishedAt(DivergenceReport report, ClusterState state, UUID client) {
+        Map<UUID, Long> unfinished = new HashMap<>();
+        report.jobs().stream()
+                .filter(job -> job.client().equals(client) && job.isBackup())
+                .forEach(job -> unfinished.put(job.job(), job.openedMicros()));
+        // The report omits a job that was open at the fork and is still open at that site.
+        Set<String> sources = new HashSet<>();
+        for (JobRecord job : state.jobsOf(client)) {
+            if (job.isLog()
+                    && !job.recovered()
+                    && job.epoch().equals(report.epoch())
+                    && sources.add(sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))
+                    && job.row().isEmpty()) {
+                unfinished.put(job.id(), job.openedMicros());
+            }
+        }
+        report.jobs().stream()
+                .filter(job -> job.state().isComplete())
+                .forEach(job -> unfinished.remove(job.job()));
+        return unfinished;
+    }
+
+    private Optional<JobRecord> lastBase() {
+        return bases.stream().filter(this::hasBase).findFirst();
+    }
+
+    /** Checks the job's row, because a job with several sources completes even if this source failed. */
+    private boolean hasBase(JobRecord job) {
+        return job.row().filter(row -> NamedSourcePlanner.hasDump(row, server)).isPresent();
+    }
+
+    /** The newest attempt at a base backup, if it has ended without one. */
+    Optional<JobRecord> failedBase() {
+        return bases.stream()
+                .findFirst()
+                .filter(job -> job.state() != JobState.OPEN && !hasBase(job));
+    }
+
+    /** Whether a base backup completed too late for the most recently ended WAL job. */
+    boolean hasNewBase() {
+        return jobs.stream()
+                .filter(job -> job.state() != JobState.OPEN)
+                .limit(1)
+                .anyMatch(job -> lastBase().filter(base -> isTooLateFor(job, base)).isPresent());
+    }
+
+    boolean isBaseRunning() {
+        return bases.stream().anyMatch(job -> job.state() == JobState.OPEN);
+    }
+
+    /**
+     * Whether the active site's machine was backed up since it took over. Until then it may have old data, and gets no
+     * automatic base backup.
+     */
+    boolean isActiveMachineBackedUp(ClientResource client, Epoch epoch) {
+        return client.drAddress().isEmpty()
+                || Stream.concat(bases.stream().filter(this::hasBase), pieces.stream())
+                        .filter(job -> !JobMachine.isOnOtherMachine(job))
+                        .findFirst()
+                        .filter(job -> job.epoch().site() == epoch.site())
+                        .isPresent();
+    }
+
+    /** Whether to start a base backup, given that the newest job could not go on without one. */
+    boolean isBaseDue(Instant now) {
+        if (openJob().isPresent() || isBaseRunning() || hasNewBase()) {
+            return false;
+        }
+        if (bases.isEmpty()) {
+            return true;
+        }
+        long shipped = pieces.isEmpty() ? 0 : pieces.getFirst().endedMicros();
+        long fruitless =
+                bases.stream().takeWhile(job -> job.openedMicros() > shipped).limit(10).count();
+        long pauseMillis =
+                fruitless < (failedBase().isPresent() ? 1 : 2)
+                        ? 0
+                        : Math.min(
+                                INITIAL_BASE_DELAY.toMillis() << 2 * (fruitless - 1),
+                                MAX_BASE_DELAY.toMillis());
+        return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
+    }
+
+    static String sourceOf(JobRecord job) {
+        return Source.place(job.job().pairs().getFirst().input());
+    }
+
+    Optional<JobRecord> openJob() {
+        return jobs.stream().filter(job -> job.state() == JobState.OPEN).findFirst();
+    }
+
+    /** The newest job, if it has ended and left no backup. */
+    Optional<JobRecord> interruptedJob() {
+        return jobs.stream()
+                .findFirst()
+                .filter(job -> job.state() != JobState.OPEN)
+                .filter(job ->
+                        pieces.isEmpty() || pieces.getFirst().openedMicros() < job.openedMicros());
+    }
+
+    boolean isDue(Epoch epoch, Instant now) {
+        if (jobs.isEmpty()) {
+            return lastBase().isPresent()
+                    && !isBaseRunning(); // a WAL job would fail without a base backup
+        }
+        JobRecord last = jobs.getFirst();
+        if (openJob().isPresent() || isBaseRunning() && pieces.isEmpty()) {
+            return false;
+        }
+        // A new base backup may have fixed the last job's failure.
+        if (!last.epoch().equals(epoch) || hasNewBase()) {
+            return true;
+        }
+        return now.toEpochMilli() - last.endedMicros() / 1000 >= delayAfter(last).toMillis();
+    }
+
+    /** Whether a base backup ended too late to help a job: after its start if it has failed, else after its end. */
+    private static boolean isTooLateFor(JobRecord job, JobRecord base) {
+        return base.endedMicros()
+                > (job.state() == JobState.FAILED ? job.openedMicros() : job.endedMicros());
+    }
+
+    private Duration delayAfter(JobRecord last) {
+        long hourBefore = last.endedMicros() - TimeUnit.HOURS.toMicros(1);
+        // Earlier failures must not hold up a server that works again.
+        if (jobs.stream()
+                        .takeWhile(job -> job.openedMicros() > hourBefore)
+                        .filter(job ->
+                                last.state() != JobState.COMPLETE
+                                        || job.state() == JobState.COMPLETE)
+                        .count()
+                >= MAX_JOBS_PER_HOUR) {
+            return THROTTLE_DELAY;
+        }
+        if (last.workMillis() >= FULL_JOB_DURATION.toMillis()) {
+            return Duration.ZERO;
+        }
+        if (last.state() == JobState.COMPLETE || last.state() == JobState.CANCELLED) {
+            return RESTART_DELAY;
+        }
+        long failures =
+                jobs.stream().takeWhile(job -> job.state() == JobState.FAILED).limit(10).count();
+        Duration pause = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.max(0, failures - 1));
+        return pause.compareTo(MAX_RETRY_DELAY) < 0 ? pause : MAX_RETRY_DELAY;
+    }
+
+    /** Returns why no WAL is shipped while no job reports progress, or empty if the next job is about to. */
+    Optional<String> blockingReason() {
+        if (jobs.isEmpty()) {
+            return lastBase().isPresent()
+                    ? Optional.empty()
+                    : Optional.of("it waits for a base backup. Back up this client");
+        }
+        return jobs.stream()
+                .filter(job -> job.state() != JobState.OPEN)
+                .findFirst()
+                .flatMap(job ->
+                        switch (job.state()) {
+                            case FAILED -> Optional.of(job.message());
+                            case COMPLETE_WITH_WARNINGS ->
+                                    Optional.of(
+                                            "job "
+                                                    + job.id()
+                                                    + " has ended with a warning, as when the server stops");
+                            default -> Optional.empty();
+                        });
+    }
+
+    /** The newest moment that a catalogued backup restores. */
+    Optional<Instant> coveredUntil(boolean atBothSites) {
+        return pieces.stream()
+                .filter(job -> !atBothSites || job.isProtected())
+                .map(job -> job.row().orElseThrow())
+                .max(
+                        Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                                .thenComparing(WalSource.BY_EXTENT))
+                .map(row -> WalSource.coveredUntil(row.optional()));
+    }
+}

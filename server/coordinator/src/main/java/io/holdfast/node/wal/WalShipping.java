@@ -1,0 +1,492 @@
+package io.holdfast.node.wal;
+
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.StatusView.Need;
+import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.jobs.DedupDomainMoveSender;
+import io.holdfast.node.jobs.JobMachine;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.JobProgressTracker;
+import io.holdfast.node.jobs.JobRunner;
+import io.holdfast.node.jobs.OtherMachineProbe;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DivergenceReport;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationStatus;
+import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Job;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.standard.WalSource;
+import io.holdfast.transport.wire.WireCodec;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** On the leader: keeps one job open for each server whose WAL is shipped, starts a base backup where its history breaks, and measures how far each site is behind. */
+public final class WalShipping {
+    private static final Logger LOG = LoggerFactory.getLogger(WalShipping.class);
+
+    /** Longer than the pause between two jobs, and than a restart of the database. */
+    private static final Duration MAX_LAG = Duration.ofMinutes(2);
+
+    /** How long after a return a new leader still searches the returned store. */
+    private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
+
+    private static final List<Site> MACHINES = List.of(Site.LOCAL, Site.DR);
+
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+    private final JobRunner jobRunner;
+    private final JobProgressTracker progressTracker;
+    private final InstantSource clock;
+    private final WalCheckpointAdopter adopter;
+    private final OtherMachineProbe otherMachines;
+    private final Map<UUID, WalProgress> progressByJob = new ConcurrentHashMap<>();
+
+    /** Interrupted jobs whose last checkpoint, if any, has been adopted. */
+    private final Set<UUID> adoptedJobs = ConcurrentHashMap.newKeySet();
+
+    /** The dedup domain that each job stores in. */
+    private final Map<UUID, UUID> domainsByJob = new ConcurrentHashMap<>();
+
+    /** The checkpoints that were found at returned sites, and have yet to arrive here. */
+    private final Map<Return, List<PieceHeader>> awaitedCheckpoints = new ConcurrentHashMap<>();
+
+    private record Return(UUID lineage, long lastIndex, UUID client) {}
+
+    private final BooleanSupplier isLeader;
+    private volatile Instant leaderSince = Instant.MAX;
+
+    public WalShipping(
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobRunner jobRunner,
+            JobProgressTracker progressTracker,
+            BooleanSupplier isLeader,
+            InstantSource clock) {
+        this.isLeader = isLeader;
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+        this.jobRunner = jobRunner;
+        this.progressTracker = progressTracker;
+        this.clock = clock;
+        this.otherMachines = new OtherMachineProbe(rpcClients);
+        this.adopter = new WalCheckpointAdopter(stateStore, rpcClients);
+    }
+
+    /**
+     * Returns the periodic task for one leadership term.
+     *
+     * @param keepAwake stops the node from idling while WAL is shipped
+     */
+    public Runnable newLeaderTask(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
+        leaderSince = clock.instant();
+        progressByJob.clear();
+        adoptedJobs.clear();
+        awaitedCheckpoints.clear();
+        return () -> round(keepAwake, startBackup);
+    }
+
+    private void round(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        ClusterState state = queries.state();
+        Set<UUID> newest = new HashSet<>();
+        for (JobRecord job : state.openJobs()) {
+            if (job.isLog()) {
+                newest.add(job.id());
+                attempt(job.client(), () -> trackJob(queries, job));
+            }
+        }
+        for (Client client : queries.clients()) {
+            for (String source : client.view().walSources()) {
+                keepAwake.run();
+                WalJobRules all = WalJobRules.of(state, client.id(), source);
+                for (Site machine : MACHINES) {
+                    WalJobRules rules = all.forMachine(machine, client.view());
+                    rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
+                    attempt(
+                            client.id(),
+                            () -> resume(queries, client, machine, rules, startBackup));
+                }
+                attempt(client.id(), () -> adoptReturned(queries, client, source));
+            }
+        }
+        progressByJob.keySet().retainAll(newest);
+        domainsByJob.keySet().retainAll(newest);
+        adoptedJobs.retainAll(newest);
+    }
+
+    private interface Step {
+        void run() throws IOException;
+    }
+
+    private static void attempt(UUID client, Step step) {
+        try {
+            step.run();
+        } catch (IOException | ApiException e) {
+            LOG.debug("WAL shipping for client {} is delayed: {}", client, e.getMessage());
+        }
+    }
+
+    private void trackJob(StateQueries queries, JobRecord job) throws IOException {
+        boolean wanted =
+                queries.client(job.client())
+                                .filter(c ->
+                                        c.view().walSources().contains(WalJobRules.sourceOf(job)))
+                                .isPresent()
+                        && !hasServiceChanged(queries.state(), job);
+        if (!wanted || hasOldKeys(queries, job) || queries.state().draining().isPresent()) {
+            jobRunner.cancel(job); // the job stores the remaining WAL and completes
+        }
+        Progress reported = progressTracker.viewFromMemory(job.id()).progress();
+        if (reported.getCheckpoint().size() != ChunkId.BYTES || reported.getCoveredSecond() <= 0) {
+            return;
+        }
+        WalProgress known = progressByJob.computeIfAbsent(job.id(), _ -> new WalProgress());
+        known.recordCheckpoint(
+                WireCodec.chunkId(reported.getCheckpoint()),
+                Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)),
+                clock.instant());
+        List<ChunkId> pending = known.pending();
+        Endpoint storage = job.job().pairs().getFirst().output().endpoint();
+        if (!domainsByJob.containsKey(job.id())) {
+            rpcClients
+                    .findPiece(
+                            queries.toPhysical(JobPlanner.location(job.job())).endpoint(),
+                            WireCodec.chunkId(reported.getCheckpoint()))
+                    .ifPresent(piece -> domainsByJob.put(job.id(), piece.header().domain()));
+        }
+        Optional<Endpoint> other =
+                queries.addressAt(storage, queries.state().epoch().site().peer())
+                        .filter(there ->
+                                !queries.currentAddress(storage).equals(Optional.of(there)));
+        // The other site adopts a checkpoint only of a job that it knows.
+        if (!pending.isEmpty()
+                && other.isPresent()
+                && !queries.state().hasOneSite()
+                && queries.state().repl().mode() == ReplicationStatus.Mode.SYNC
+                && stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex)) {
+            BitSet lacking = rpcClients.storage(other.get()).lacks(job.id(), pending);
+            int last = lacking.previousClearBit(pending.size() - 1);
+            if (last >= 0) {
+                known.markReplicated(pending.get(last));
+            }
+        }
+    }
+
+    /** A job's WAL is confirmed or not as a whole, so the job ends when another machine enters service. */
+    private boolean hasServiceChanged(ClusterState state, JobRecord job) {
+        String source = WalJobRules.sourceOf(job);
+        Site now = machineInService(state, job.client(), source);
+        return JobMachine.isOnOtherMachine(job)
+                ? now == job.epoch().site()
+                : now
+                        != MachinesInService.of(state, job.client())
+                                .machineAt(source, job.openedMicros());
+    }
+
+    private Site machineInService(ClusterState state, UUID client, String source) {
+        return MachinesInService.of(state, client)
+                .machineAt(source, Moment.at(clock.instant()).micros());
+    }
+
+    private static Site addressedMachine(StateQueries queries, Client client) {
+        return MachinesInService.addressedMachine(client.view(), queries.state().epoch().site());
+    }
+
+    private static boolean allowsAutomaticBase(
+            StateQueries queries, Client client, WalJobRules rules) {
+        return WalJobRules.of(queries.state(), client.id(), WalSource.of(rules.server()))
+                .isActiveMachineBackedUp(client.view(), queries.state().epoch());
+    }
+
+    /** Whether the job's client has got new keys since the job began. A rotation replaces the key before it moves the client. */
+    private boolean hasOldKeys(StateQueries queries, JobRecord job) {
+        UUID domain = domainsByJob.get(job.id());
+        return domain != null
+                && queries.client(job.client())
+                        .filter(client -> !queries.domainKey(client).domain().equals(domain))
+                        .flatMap(client -> queries.state().resource(client.id()))
+                        .filter(stored ->
+                                DedupDomainMoveSender.deliverableMove(queries, stored.resource())
+                                        .isPresent())
+                        .isPresent();
+    }
+
+    /** Whether the newest job cannot be continued without a new base backup. A new leader learns this only from the next job. */
+    private boolean needsBase(StateQueries queries, WalJobRules rules) {
+        return rules.jobs().stream()
+                .filter(job -> job.state() != JobState.OPEN)
+                .limit(1)
+                .anyMatch(job -> {
+                    Outcome outcome =
+                            progressTracker.hasOutcome(job.id())
+                                    ? progressTracker.viewFromMemory(job.id()).outcome()
+                                    : null;
+                    return hasOldKeys(queries, job)
+                            || outcome != null && outcome.getTotals().getNeedsBaseBackup();
+                });
+    }
+
+    private Optional<JobRecord> jobToAdopt(WalJobRules rules) {
+        return rules.interruptedJob().filter(job -> !adoptedJobs.contains(job.id()));
+    }
+
+    private void adoptReturned(StateQueries queries, Client client, String source)
+            throws IOException {
+        for (DivergenceReport report : recentReturns(queries.state())) {
+            Return key = new Return(report.lineage(), report.lastIndex(), client.id());
+            List<PieceHeader> found = awaitedCheckpoints.get(key);
+            if (found == null) {
+                found =
+                        adopter.findReturned(
+                                queries,
+                                report,
+                                client.id(),
+                                JobPlanner.location(plan(queries, client, source)).endpoint());
+            }
+            List<PieceHeader> awaited = new ArrayList<>();
+            for (PieceHeader checkpoint : found) {
+                if (!adopter.adoptReturned(queries, checkpoint)) {
+                    awaited.add(checkpoint);
+                }
+            }
+            awaitedCheckpoints.put(key, awaited);
+        }
+    }
+
+    /** Returns no reports unless replication is in SYNC, because a search would block on the other site. */
+    private List<DivergenceReport> recentReturns(ClusterState state) {
+        return state.reports().stream()
+                .filter(_ -> state.repl().mode() == ReplicationStatus.Mode.SYNC)
+                .filter(report ->
+                        clock.millis() - report.timeMicros() / 1000 < MAX_RETURN_AGE.toMillis())
+                .toList();
+    }
+
+    private Job plan(StateQueries queries, Client client, String source) {
+        UUID id = Uuid7.of(clock.millis(), new SecureRandom());
+        return JobPlanner.backup(queries, client, source, id, JobPlanner.pieceIdFor(id));
+    }
+
+    private void resume(
+            StateQueries queries,
+            Client client,
+            Site machine,
+            WalJobRules rules,
+            Consumer<Requests.Backup> startBackup)
+            throws IOException {
+        String source = WalSource.of(rules.server());
+        ClusterState state = queries.state();
+        if (state.draining().isPresent()) {
+            return;
+        }
+        Optional<JobRecord> cut = jobToAdopt(rules);
+        if (cut.isPresent()) {
+            // Skip the store search if this leader saw the whole job and it reported no checkpoint.
+            if (cut.get().openedMicros() / 1000 <= leaderSince.toEpochMilli()
+                    || progressByJob.containsKey(cut.get().id())) {
+                adopter.adoptInterrupted(queries, cut.get());
+            }
+            adoptedJobs.add(cut.get().id());
+            return;
+        }
+        if (queries.noBackupReason(client, state.epoch().site()).isPresent()) {
+            return;
+        }
+        boolean isOther = machine != addressedMachine(queries, client);
+        if (isOther
+                && (machineInService(state, client.id(), source) != machine
+                        || rules.openJob().isPresent()
+                        || !otherMachines.wasRecentlyReachable(queries, client))) {
+            return;
+        }
+        boolean needsBase = needsBase(queries, rules);
+        if (needsBase
+                && !isOther
+                && allowsAutomaticBase(queries, client, rules)
+                && rules.isBaseDue(clock.instant())) {
+            LOG.info(
+                    "Client {} gets a base backup, since {} cannot be continued",
+                    client.view().name(),
+                    source);
+            startBackup.accept(
+                    new Requests.Backup(
+                            client.view().name(), WalSource.baseOf(source), "full", null, false));
+        } else if (!(needsBase && rules.isBaseRunning())
+                && rules.isDue(state.epoch(), clock.instant())) {
+            Job job = plan(queries, client, source);
+            JobPlanner.requireRunnable(queries, client, job);
+            if (isOther) {
+                job = JobMachine.onOtherMachine(job, Moment.at(clock.instant()).micros());
+            }
+            stateStore.submit(
+                    new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL),
+                    job.id());
+            jobRunner.follow(job.id());
+        }
+    }
+
+    /** Adds the WAL shipping status to a client's view. */
+    public ClientView withWalStatus(ClientView view) {
+        StateQueries queries = StateQueries.of(stateStore.state());
+        List<ClientView.Wal> all =
+                queries.client(view.id()).stream()
+                        .flatMap(client ->
+                                client.view().walSources().stream()
+                                        .map(source -> view(queries, client, source)))
+                        .toList();
+        return all.isEmpty() ? view : view.withWal(all);
+    }
+
+    private ClientView.Wal view(StateQueries queries, Client client, String source) {
+        WalJobRules all = WalJobRules.of(queries.state(), client.id(), source);
+        WalJobRules serving =
+                all.forMachine(
+                        machineInService(queries.state(), client.id(), source), client.view());
+        WalJobRules rules =
+                serving.openJob().isPresent()
+                        ? serving
+                        : all.forMachine(addressedMachine(queries, client), client.view());
+        Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
+        Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
+        Optional<String> problem =
+                queries.noBackupReason(client, queries.state().epoch().site())
+                        .or(() ->
+                                live.isEmpty()
+                                        ? blockingReason(queries, client, rules)
+                                        : Optional.empty())
+                        .or(() ->
+                                Optional.of("no job has stored any for minutes")
+                                        .filter(_ ->
+                                                stored != null && stored > MAX_LAG.toSeconds()));
+        return new ClientView.Wal(
+                WalSource.baseOf(source),
+                stored,
+                lagSeconds(live, WalProgress::protectedUntil, all.coveredUntil(true)),
+                problem.orElse(null),
+                isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
+    }
+
+    private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
+        return MACHINES.stream()
+                        .anyMatch(machine ->
+                                jobToAdopt(rules.forMachine(machine, client.view())).isPresent())
+                || recentReturns(state).stream()
+                        .anyMatch(report ->
+                                !List.of()
+                                        .equals(
+                                                awaitedCheckpoints.get(
+                                                        new Return(
+                                                                report.lineage(),
+                                                                report.lastIndex(),
+                                                                client.id()))));
+    }
+
+    private Optional<String> blockingReason(
+            StateQueries queries, Client client, WalJobRules rules) {
+        boolean hasTakenOver =
+                rules.jobs().isEmpty()
+                        && rules.bases().isEmpty()
+                        && addressedMachine(queries, client) == Site.DR;
+        if (!needsBase(queries, rules) && !hasTakenOver) {
+            return rules.blockingReason();
+        }
+        String next;
+        if (rules.hasNewBase()) {
+            next = ", which has just ended";
+        } else if (rules.isBaseRunning()) {
+            next = ", which is running";
+        } else if (allowsAutomaticBase(queries, client, rules)) {
+            next =
+                    ", which starts by itself"
+                            + rules.failedBase()
+                                    .map(job ->
+                                            ". The last attempt has failed; see: holdfast jobs "
+                                                    + job.id())
+                                    .orElse("");
+        } else {
+            next =
+                    ". The newest one is of the client's other machine. Once this one has the right data: holdfast backup "
+                            + client.view().name();
+        }
+        String why =
+                rules.jobs().stream().limit(1).anyMatch(job -> hasOldKeys(queries, job))
+                        ? "The client has new keys. WAL is shipped again after a new base backup"
+                        : rules.blockingReason()
+                                .filter(_ -> !hasTakenOver)
+                                .orElse("It needs a new base backup");
+        return Optional.of(why + next);
+    }
+
+    private @Nullable Double lagSeconds(
+            Optional<WalProgress> live,
+            Function<WalProgress, Optional<Instant>> until,
+            Optional<Instant> catalogued) {
+        return live.flatMap(until)
+                .or(() -> catalogued)
+                .map(moment ->
+                        Math.max(0, Duration.between(moment, clock.instant()).toMillis()) / 1e3)
+                .orElse(null);
+    }
+
+    /** The servers whose WAL is not being shipped. Only the leader knows, once its jobs have reported. */
+    public Stream<Fact> healthFacts() {
+        if (!isLeader.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leaderSince)) {
+            return Stream.empty();
+        }
+        StateQueries queries = StateQueries.of(stateStore.state());
+        return queries.clients().stream()
+                .flatMap(client ->
+                        client.view().walSources().stream()
+                                .map(source -> view(queries, client, source))
+                                .filter(wal -> wal.problem() != null)
+                                .filter(wal ->
+                                        wal.storedSeconds() == null
+                                                || wal.storedSeconds() > MAX_LAG.toSeconds())
+                                .map(wal -> stoppedFact(client.view().name(), wal)));
+    }
+
+    private static Fact stoppedFact(String client, ClientView.Wal wal) {
+        return new Fact.Stated(
+                new Need(
+                        "wal-stopped",
+                        "client " + client,
+                        "The WAL of %s on client %s is not being shipped, and a slot keeps it on the database's disk up to max_slot_wal_keep_size: %s"
+                                .formatted(wal.source(), client, wal.problem()),
+                        "holdfast jobs --client " + client));
+    }
+}
